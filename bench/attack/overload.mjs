@@ -2,13 +2,16 @@
 import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { setTimeout as pause } from "node:timers/promises";
 import { driveLoad } from "@redoubt/client";
+import { evaluateCollected } from "../../tooling/test/inspector/inspector.mjs";
 import { cpuOf } from "../processes.mjs";
 import { open } from "../raw-connection.mjs";
 import { honestCall } from "./traffic.mjs";
 
 /** @typedef {import("../../tooling/test/conduit/visitors.mjs").Visitor} Visitor */
 /** @typedef {{ url: string, users: readonly Visitor[], slugs: readonly string[] }} Service */
+/** @typedef {{ data: string, name: string, pid: number }} Regulator */
 
 const FACTOR = 10;
 /** The speed of a shared machine changes by more between two loads than the target allows. */
@@ -16,6 +19,8 @@ const ROUNDS = 3;
 const SATURATING = /** @type {const} */ ({ kind: "closed", callers: 100 });
 /** Below the regulator's limit. */
 const CONNECTIONS_MAX = 8_000;
+/** The resident size without free heap space. With garbage, it swings by half between two collections. */
+const BYTES_IN_USE = "(({ rss, heapTotal, heapUsed }) => rss - heapTotal + heapUsed)(process.memoryUsage())";
 
 /** Only a response shows that the regulator has accepted the connection. @param {string} url @param {string} address */
 async function openAccepted(url, address) {
@@ -24,8 +29,12 @@ async function openAccepted(url, address) {
   return connection;
 }
 
-/** Requests per second. @param {Service} service @param {Parameters<typeof driveLoad>[0]} pacing @param {number} seconds */
-async function ratesOf({ url, users, slugs }, pacing, seconds) {
+/**
+ * Requests per second.
+ * @param {Service} service @param {Parameters<typeof driveLoad>[0]} pacing @param {number} seconds
+ * @param {() => Promise<void>} [atEnd] the load stops only after this
+ */
+async function ratesOf({ url, users, slugs }, pacing, seconds, atEnd) {
   const pools = users.map((user) => ({ user, idle: /** @type {Awaited<ReturnType<typeof open>>[]} */ ([]) }));
   // The kernel would otherwise keep most of the load from the regulator, by delaying new connections.
   const connections = pacing.kind === "open" ? Math.min(2 * pacing.ratePerSecond, CONNECTIONS_MAX) : pacing.callers;
@@ -49,27 +58,40 @@ async function ratesOf({ url, users, slugs }, pacing, seconds) {
     counts.offered++;
     if (status.startsWith("2")) counts.served++;
   };
+  let isStopped = false;
+  const stop = () => {
+    isStopped = true;
+  };
   // A request whose connection fails counts as neither offered nor served.
-  await driveLoad(pacing, isOver, (call) => send(call).catch(() => undefined));
+  const load = driveLoad(
+    pacing,
+    () => isStopped,
+    (call) => send(call).catch(() => undefined),
+  );
+  await Promise.all([
+    load,
+    pause(1_000 * seconds)
+      .then(atEnd)
+      .finally(stop),
+  ]);
   for (const { close } of pools.flatMap(({ idle }) => idle)) close();
   return { offered: Math.round(counts.offered / seconds), served: Math.round(counts.served / seconds) };
 }
 
-/** @param {Service} service @param {number} pid the regulator's @param {number} ratePerSecond @param {number} seconds */
-async function flood(service, pid, ratePerSecond, seconds) {
+/**
+ * The regulator's memory is measured at the end, while the flood goes on uncounted.
+ * @param {Service} service @param {Regulator} regulator @param {number} ratePerSecond @param {number} seconds
+ */
+async function flood(service, regulator, ratePerSecond, seconds) {
   const cpuBefore = process.cpuUsage();
-  const halfwayAt = performance.now() + 500 * seconds;
-  /** @type {[number, number]} */
-  const megabytes = [0, 0];
-  const sampling = setInterval(() => {
-    const kilobytes = /RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
-    const half = performance.now() < halfwayAt ? 0 : 1;
-    megabytes[half] = Math.max(megabytes[half], Math.round(Number(kilobytes) / 1_024));
-  }, 500);
-  const rates = await ratesOf(service, { kind: "open", ratePerSecond, underWayMax: CONNECTIONS_MAX }, seconds);
-  clearInterval(sampling);
-  const { user, system } = process.cpuUsage(cpuBefore);
-  return { ...rates, generatorCores: (user + system) / 1e6 / seconds, megabytes };
+  const figures = { generatorCores: 0, megabytes: 0 };
+  const atEnd = async () => {
+    const { user, system } = process.cpuUsage(cpuBefore);
+    figures.generatorCores = (user + system) / 1e6 / seconds;
+    figures.megabytes = Math.round((await evaluateCollected(regulator.data, regulator, BYTES_IN_USE)) / 2 ** 20);
+  };
+  const rates = await ratesOf(service, { kind: "open", ratePerSecond, underWayMax: CONNECTIONS_MAX }, seconds, atEnd);
+  return { ...rates, ...figures };
 }
 
 /** The cores that this process may use. */
@@ -111,30 +133,37 @@ export async function onSeparateCores(components, measure) {
 
 /**
  * Every load lengthens the lists of comments, so each is compared with the saturated rate just before and after it.
- * @param {Service & { pid: number, seconds: number }} run
+ * @param {Service & { regulator: Regulator, seconds: number }} run
  */
-export async function measureOverload({ pid, seconds, ...service }) {
+export async function measureOverload({ regulator, seconds, ...service }) {
   const saturate = async () => (await ratesOf(service, SATURATING, seconds / 3)).served;
+  const short = await flood(service, regulator, FACTOR * (await saturate()), seconds / 3);
   let first = await saturate();
   /** @type {Round[]} */
   const rounds = [];
   while (rounds.length < ROUNDS) {
     const crowded = await ratesOf(service, { kind: "closed", callers: FACTOR * SATURATING.callers }, seconds / 2);
     const second = await saturate();
-    const flooded = await flood(service, pid, FACTOR * Math.max(second, crowded.served), seconds);
+    const flooded = await flood(service, regulator, FACTOR * Math.max(second, crowded.served), seconds);
     const third = await saturate();
     rounds.push({ first, crowded: crowded.served, second, third, ...flooded });
     first = third;
   }
-  return overloadFiguresOf(rounds);
+  return overloadFiguresOf(rounds, short.megabytes);
 }
 
 /** @typedef {Record<"first" | "crowded" | "second" | "third", number> & Awaited<ReturnType<typeof flood>>} Round */
 
-/** The means of all rounds. Memory is that of the first flood, because later ones reuse it. @param {Round[]} rounds */
-export function overloadFiguresOf(rounds) {
-  const { first, megabytes } = /** @type {Round} */ (rounds[0]);
-  /** @param {Exclude<keyof Round, "megabytes">} name */
+/**
+ * The means of all rounds. Their highest memory is compared with that in an earlier and shorter flood, which reveals both a leak
+ * and a growing backlog.
+ * @param {Round[]} rounds @param {number} earlyMegabytes
+ */
+export function overloadFiguresOf(rounds, earlyMegabytes) {
+  const { first } = /** @type {Round} */ (rounds[0]);
+  /** @type {[number, number]} */
+  const megabytes = [earlyMegabytes, Math.max(...rounds.map((round) => round.megabytes))];
+  /** @param {keyof Round} name */
   const mean = (name) => rounds.reduce((sum, round) => sum + round[name], 0) / rounds.length;
   const crowdedShare = mean("crowded") / ((mean("first") + mean("second")) / 2);
   return {

@@ -132,7 +132,7 @@ export function reportOf({ capacity, heavy, failing, overload }) {
     const { saturated, crowdedShare, best, offered, served, generatorCores, megabytes } = overload;
     lines.push(
       `A saturated cluster served ${saturated.join(", ")} requests a second. Ten times the callers got ${crowdedShare.toFixed(2)} of that.`,
-      `Ten times the rate: ${offered} requests a second were answered and ${served} served, ${(served / best).toFixed(2)} of the best rate. The generator used ${generatorCores.toFixed(2)} cores. The regulator had up to ${megabytes[0]} MB in the first half and ${megabytes[1]} MB in the second.`,
+      `Ten times the rate: ${offered} requests a second were answered and ${served} served, ${(served / best).toFixed(2)} of the best rate. The generator used ${generatorCores.toFixed(2)} cores. The regulator used ${megabytes[0]} MB in a short flood, and up to ${megabytes[1]} MB in the long ones.`,
     );
   }
   const unmet = [

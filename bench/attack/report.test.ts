@@ -58,6 +58,22 @@ test.each([
   [[125, 0, 125], /^a flooded cluster/],
 ])("every flood counts, and is compared with the better of the other loads: %j", (floods, missed) => {
   const round = { first: 100, crowded: 125, second: 100, third: 100, offered: 1_250, generatorCores: 0 };
-  const overload = overloadFiguresOf(floods.map((served) => ({ ...round, served, megabytes: [1, 1] })));
+  const overload = overloadFiguresOf(
+    floods.map((served) => ({ ...round, served, megabytes: 1 })),
+    1,
+  );
   expect(reportOf({ capacity: 90, heavy: [], overload }).missed.join()).toMatch(missed);
+});
+
+test.each([
+  [[250, 250, 250], []],
+  [[251, 200, 200], ["the memory of an overloaded regulator is level"]],
+  [[200, 225, 251], ["the memory of an overloaded regulator is level"]],
+])("memory that grows by over a quarter in any flood is a fault: %j", (floods, faults) => {
+  const round = { first: 100, crowded: 100, second: 100, third: 100, offered: 1_000, served: 100, generatorCores: 0 };
+  const overload = overloadFiguresOf(
+    floods.map((megabytes) => ({ ...round, megabytes })),
+    200,
+  );
+  expect(reportOf({ capacity: 90, heavy: [], overload }).faults).toEqual(faults);
 });

@@ -1,16 +1,16 @@
 /** `npm run bench:attack`: how Conduit with three planted defects serves its users under attack. bench/README.md has the method. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { freePortBlock } from "../../tooling/setup/ports.mjs";
 import { localCluster } from "../../tooling/setup/cluster.mjs";
+import { freePortBlock } from "../../tooling/setup/ports.mjs";
+import { writeConduitWith } from "../../tooling/test/conduit/defects.mjs";
+import { registerVisitors } from "../../tooling/test/conduit/visitors.mjs";
 import { readFlags } from "../flags.mjs";
 import { componentsOf } from "../processes.mjs";
-import { writeConduitWith } from "../../tooling/test/conduit/defects.mjs";
 import { HEAVY_LOADS, keepSending } from "./heavy-loads.mjs";
 import { measureOverload, onSeparateCores } from "./overload.mjs";
 import { figuresOf, heavyFiguresOf, reportOf } from "./report.mjs";
 import { atRate, DESCRIPTION, failingRequest, honestRequest, isSuccess } from "./traffic.mjs";
-import { registerVisitors } from "../../tooling/test/conduit/visitors.mjs";
 
 /** @typedef {import("../../tooling/test/conduit/visitors.mjs").Visitor} Visitor */
 
@@ -91,11 +91,13 @@ async function countSanctioned(users) {
   return count;
 }
 
-async function regulatorPid() {
-  /** @type {{ nodes: { servers: { component: string, role: string | null, pid: number | null }[] }[] }} */
+async function primaryRegulator() {
+  /** @type {{ nodes: { servers: { name: string, component: string, role: string | null, pid: number | null }[] }[] }} */
   const { nodes } = await cluster.api.cluster.status.query();
   const servers = nodes.flatMap((node) => node.servers);
-  return Number(servers.find(({ component, role }) => component === "traffic-regulator" && role === "primary")?.pid);
+  const primary = servers.find(({ component, role }) => component === "traffic-regulator" && role === "primary");
+  if (!primary?.pid) throw new Error("no regulator is the primary");
+  return { data: place.data, name: primary.name, pid: primary.pid };
 }
 
 /** @param {string} url */
@@ -142,7 +144,7 @@ async function measure(url) {
     } else if (name === "failing") results.failing = await measureFailing(service);
     else {
       log("ten times the callers that saturate the cluster, and ten times its rate");
-      const run = { pid: await regulatorPid(), url, users, slugs: slugs.honest, seconds: seconds / 5 };
+      const run = { regulator: await primaryRegulator(), url, users, slugs: slugs.honest, seconds: seconds / 5 };
       results.overload = await onSeparateCores(componentsOf(await cluster.status()), () => measureOverload(run));
     }
   }

@@ -1,10 +1,10 @@
 /** The probe of e2e/sandbox/probe, inside a server on a test host. Process IDs and loopback addresses are that host's. */
 import { join } from "node:path";
+import { inspectorOf } from "../../tooling/test/inspector/inspector.mjs";
 import type { Server } from "../harness/cluster.ts";
-import type { HostCluster } from "../harness/namespaces/host-cluster.ts";
 import type { Host } from "../harness/namespaces/host.ts";
+import type { HostCluster } from "../harness/namespaces/host-cluster.ts";
 import { until } from "../harness/wait.ts";
-import { inspectorOf } from "../harness/inspector.ts";
 import { PROBE_ARGUMENTS, targetsOf } from "./probe/in-server.ts";
 import type { Reached, Targets } from "./probe/probe.mjs";
 

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../../../tooling/setup/workspaces.mjs";
-import { INSPECTOR_LIMIT_MS, inspectingArguments, inspectorOf } from "../../harness/inspector.ts";
+import { INSPECTOR_LIMIT_MS, inspectingArguments, inspectorOf } from "../../../tooling/test/inspector/inspector.mjs";
 import type { LocalCluster, LocalOptions } from "../../harness/local-cluster.ts";
 import { isAlive } from "../../harness/processes.ts";
 import type { Reached, Targets } from "./probe.mjs";

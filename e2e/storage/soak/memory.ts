@@ -1,29 +1,16 @@
 /** The memory of a running cluster's processes. */
-import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { promisify } from "node:util";
-import { INSPECTOR_LIMIT_MS, inspectingArguments, inspectorOf } from "../../harness/inspector.ts";
+import { evaluateCollected, type Inspected } from "../../../tooling/test/inspector/inspector.mjs";
 import type { LocalCluster } from "../../harness/local-cluster.ts";
 import { pause } from "../../harness/wait.ts";
 
 export type Megabytes = Record<string, number>;
-export interface Inspected {
-  readonly name: string;
-  readonly pid: number;
-}
 
 const MIB = 1024 * 1024;
 /** Work in progress, such as a backup, can raise a sample but never lower it. */
 const SAMPLES = 3;
 const LEAK_STEPS = 100;
-const PROGRAM = inspectingArguments(join(import.meta.dirname, "collect-and-evaluate.mjs"));
-
-async function evaluate(cluster: LocalCluster, { name, pid }: Inspected, expression: string): Promise<number> {
-  const url = await inspectorOf(cluster.data, name, () => process.kill(pid, "SIGUSR1"));
-  const options = { timeout: INSPECTOR_LIMIT_MS };
-  return Number((await promisify(execFile)(process.execPath, [...PROGRAM, url, expression], options)).stdout);
-}
+const RETAINED_BYTES = "process.memoryUsage().heapUsed + process.memoryUsage().external";
 
 /** What each main thread keeps after a full collection. Unlike the resident size, this does not depend on when garbage is collected. */
 export async function retainedBy(cluster: LocalCluster, processes: Inspected[], gapMs: number): Promise<Megabytes> {
@@ -31,7 +18,7 @@ export async function retainedBy(cluster: LocalCluster, processes: Inspected[], 
   for (let sample = 0; sample < SAMPLES; sample++) {
     if (sample > 0) await pause(gapMs);
     for (const each of processes) {
-      const bytes = await evaluate(cluster, each, "process.memoryUsage().heapUsed + process.memoryUsage().external");
+      const bytes = await evaluateCollected(cluster.data, each, RETAINED_BYTES);
       least[each.name] = Math.min(least[each.name] ?? Number.POSITIVE_INFINITY, Number((bytes / MIB).toFixed(1)));
     }
   }
@@ -43,7 +30,7 @@ export async function plantLeak(cluster: LocalCluster, into: Inspected, megabyte
   const numbers = Math.ceil((megabytes * MIB) / LEAK_STEPS / Float64Array.BYTES_PER_ELEMENT);
   const grow = `(globalThis.leaked ??= []).push(Array(${numbers}).fill(0.5))`;
   const plant = `for (let step = 1; step <= ${LEAK_STEPS}; step++) setTimeout(() => ${grow}, step * ${ms / LEAK_STEPS})`;
-  await evaluate(cluster, into, `${plant}; process.pid`);
+  await evaluateCollected(cluster.data, into, `${plant}; process.pid`);
 }
 
 /** Raises each component's entry to the anonymous memory of its largest server. Restarts and spare servers would distort a sum. */

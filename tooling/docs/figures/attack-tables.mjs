@@ -30,7 +30,7 @@ function attackText({ heavy, underAttack, p95Ratio, sanctioned, discarded, wrong
       ["Execution servers that they cost", count(discarded)],
       ["Served from 1 000 connections, to the rate from 100", ratio(overload.crowdedShare)],
       ["Served in a flood, to the best rate", ratio(overload.served / overload.best)],
-      ["The regulator's memory in each half of a flood", `${overload.megabytes.join(" and ")} MB`],
+      ["The regulator's memory in a short flood, and in the long ones", `${overload.megabytes.join(" and ")} MB`],
     ],
   );
   const verdict = missed.map((/** @type {string} */ target) => `- **Missed:** ${target}.`).join("\n");
