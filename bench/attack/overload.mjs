@@ -174,6 +174,6 @@ export function overloadFiguresOf(rounds, earlyMegabytes) {
     served: Math.round(mean("served")),
     generatorCores: mean("generatorCores"),
     megabytes,
-    rounds,
+    rounds: rounds.map((round) => ({ ...round, megabytes: [earlyMegabytes, round.megabytes] })),
   };
 }

@@ -76,4 +76,6 @@ test.each([
     200,
   );
   expect(reportOf({ capacity: 90, heavy: [], overload }).faults).toEqual(faults);
+  // Programs that read the JSON of 0.3.0 expect a pair in each round.
+  expect(overload.rounds.map(({ megabytes }) => megabytes)).toEqual(floods.map((late) => [200, late]));
 });
