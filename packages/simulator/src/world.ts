@@ -330,7 +330,7 @@ export class World {
         return;
       }
       case "derive":
-        reply(this.#random.between(0.05, 1), runDerive(effect as DeriveEffect));
+        reply(this.#plan.shape.deriveMs ?? this.#random.between(0.05, 1), runDerive(effect as DeriveEffect));
         return;
       case "lookAt": {
         const probe = effect as CpuProbeEffect;

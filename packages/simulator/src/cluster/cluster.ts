@@ -81,6 +81,8 @@ export interface ClusterShape {
   readonly isPublic?: boolean;
   /** Reads are derived: the replicas compute their replies. */
   readonly derivesReads?: boolean;
+  /** The time that a replica's test thread takes for such a reply, instead of at most a millisecond. */
+  readonly deriveMs?: number;
   /** The age at which history is dropped. If absent, everything is kept. */
   readonly retentionMs?: number;
   /** Empty replicas start from a snapshot, although the state is small. */

@@ -1,3 +1,5 @@
+import type { SeededAdversaryFactory } from "@redoubt/adversary";
+import type { Digest } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { nodeHasher } from "../hasher.test-support.ts";
 import { runSeed } from "../scenario.ts";
@@ -25,6 +27,38 @@ test("with one member that ignores reads, the masters confirm them and nobody is
   const faults = run("reads-ignored", 1);
   expect(faults.derivedReads).toBe(160);
   expect(faults["fact:misbehaviour"]).toBeUndefined();
+});
+
+const declining: SeededAdversaryFactory = () => ({
+  id: "behind",
+  title: "a member that lacks every read point",
+  bendArrival: (_from, message) => [
+    message.kind === "answerAgain" && message.round
+      ? { ...message, round: { ...message.round, point: "f".repeat(64) as Digest } }
+      : message,
+  ],
+});
+
+// A reply function that hangs is just as slow, and would cost an execution server.
+test.each([
+  ["on a busy machine", 4_000, [], 1],
+  ["beside a member that declines", 600, [declining], 1],
+  ["but not for ever", 60_000, [], undefined],
+])("a slow read stays with the replicas %s", options, (_, deriveMs, lies, derivedReads) => {
+  const { violations, faults } = runSeed(1, nodeHasher, {
+    alter(plan) {
+      const usual = DERIVED_READ_WORLDS["reads-ignored"]?.(plan) as typeof plan;
+      const reader = usual.clients.at(-1);
+      return {
+        ...usual,
+        shape: { ...usual.shape, deriveMs },
+        clients: [usual.clients[0], { ...reader, operations: 1, script: reader?.script?.slice(0, 1) }],
+        behavioursOf: (server) => (server === "state-replica-1" ? lies : []),
+      } as typeof plan;
+    },
+  });
+  expect(violations).toEqual([]);
+  expect(faults.derivedReads).toBe(derivedReads);
 });
 
 test("with t+1 members of an older release, execution servers serve the reads", options, () => {

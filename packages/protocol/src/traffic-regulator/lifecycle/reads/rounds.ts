@@ -11,7 +11,7 @@ import { advance } from "../advance.ts";
 import type { LifecycleContext } from "../state.ts";
 import { allowsDerivedReads, areServersReady, isReading, ROUNDS_MAX, readPointOf } from "./queue.ts";
 import { attestedResult } from "./results.ts";
-import { LATE_MS, type Round } from "./state.ts";
+import { LATE_MS, type OpenRead, type Round } from "./state.ts";
 
 /** With this many rounds open, reads wait for one to end or for {@link PACE_MS}, so that they travel together. */
 const OPEN_USUAL = 2;
@@ -21,6 +21,8 @@ const OPEN_MAX = 8;
 const CHARACTERS_MAX = 256 * 1024;
 /** Time after which the reads of an unanswered round go to an execution server; longer under load. @limit Replication */
 const ROUND_MS = 2_000;
+/** Time for which a derived read waits instead, while t+1 live members are computing it. @limit Replication */
+const COMPUTING_MAX_MS = 20_000;
 /** How long a member that was late is not chosen as a tester. */
 const AVOID_MS = 2_000;
 const PROBE_MS = 500;
@@ -143,10 +145,13 @@ function onLate(regulator: LifecycleContext, round: Round): void {
   const { reads } = regulator.lifecycle;
   const { now } = regulator.step;
   const { domain, startedAt } = round;
-  const isOver = now - startedAt >= ROUND_MS * stretchOf(regulator);
+  const ageMs = now - startedAt;
+  const limitMs = ROUND_MS * stretchOf(regulator);
   const hasEnded = !regulator.leases.placement.domains.includes(domain);
   for (const [index, read] of round.reads) {
-    const isDeclined = [...read.results.values()].some(({ kind }) => kind === "declined");
+    const mayWait = ageMs < COMPUTING_MAX_MS && mayHang(regulator, round, read);
+    const isOver = !mayWait && ageMs >= limitMs;
+    const isDeclined = !mayWait && [...read.results.values()].some(({ kind }) => kind === "declined");
     const isHopeless = !attestedResult(read, domain) && (isDeclined || read.results.size === domain.members.length);
     if (isReading(read.request) && !isOver && !hasEnded && !isHopeless) continue;
     round.reads.delete(index);
@@ -164,10 +169,22 @@ function onLate(regulator: LifecycleContext, round: Round): void {
       record.isSilent = true;
     }
     if (needsResultsOf(round, member)) askForReads(regulator, round, member, true);
-    else if (!round.answered.has(member)) sendRound(regulator, round, member, [], false);
+    // A member answers this at once, even while its test thread is busy.
+    if (!round.answered.has(member)) sendRound(regulator, round, member, [], false);
   }
   if (round.masters !== "confirmed") askMasters(regulator, round);
-  round.dueAt = now + Math.max(LATE_MS, now - startedAt);
+  round.dueAt = now + Math.min(limitMs, Math.max(LATE_MS, ageMs));
+}
+
+/**
+ * True if t+1 live members have no result yet, or a failure. A test thread's timeout counts only its CPU time (ADR 0023), so a
+ * hang can take long to show. In an execution server it would cost that server, and the request would be quarantined.
+ */
+function mayHang({ lifecycle: { reads } }: LifecycleContext, round: Round, { results }: OpenRead): boolean {
+  const isLive = (member: ServerName): boolean =>
+    round.answered.get(member) ?? reads.members.get(member)?.isSilent === false;
+  const open = round.domain.members.filter((member) => (results.get(member)?.kind ?? "failed") === "failed");
+  return open.filter(isLive).length > round.domain.faultsTolerated;
 }
 
 /** True if a read without a result lacks this member's answer, or the text of it. */
