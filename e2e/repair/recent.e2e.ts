@@ -44,3 +44,20 @@ check("a request can be removed at once, and the plan to undo that at once is co
     expect(await finished(undo.mutate({ id }))).toMatchObject(complete);
   }
 });
+
+check("the state explorer shows a change as soon as the masters have verified it", async () => {
+  const { history, state } = cluster.api;
+  const object = "account/1";
+  const newestRequests = [
+    async () => (await state.list.query({ prefix: object }))[0]?.head.requestId,
+    async () => (await state.show.query({ object, limit: 1 })).versions[0]?.requestId,
+    async () => (await state.versions.query({ status: "verified", limit: 1 })).versions[0]?.requestId,
+  ];
+  for (let round = 0; round < ROUNDS; round++)
+    for (const newestRequest of newestRequests) {
+      const requestId = await deposit();
+      // The search waits for the masters' decision.
+      expect((await history.search.query({ filter: { requestId } })).changes).toHaveLength(1);
+      expect(await newestRequest()).toBe(requestId);
+    }
+});

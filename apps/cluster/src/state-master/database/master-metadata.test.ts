@@ -105,6 +105,56 @@ async function begin(peerRows: number) {
 
 const numbers = (to: number) => Array.from({ length: to }, (_, index) => index + 1);
 
+describe("a flush", () => {
+  /** Under this load a batch would wait for two seconds. */
+  const weighing = (number: number, weight: number): ApplyEffect => ({
+    ...row(number),
+    decisions: Array.from({ length: weight }, () => row(number).decisions).flat(),
+  });
+
+  async function connected() {
+    const begun = await begin(0);
+    begun.metadata.apply(row(1));
+    await vi.waitFor(() => expect(begun.metadata.isConnected).toBe(true), 5_000);
+    await begun.metadata.flush();
+    expect(begun.slots()).toEqual([1]);
+    return begun;
+  }
+
+  test("writes a batch that waits", async () => {
+    const { metadata, slots } = await connected();
+    metadata.apply(weighing(2, 300));
+    await metadata.flush();
+    expect(slots()).toEqual([1, 2]);
+  });
+
+  test("writes the second batch without a delay, too", async () => {
+    const { metadata, slots } = await connected();
+    metadata.apply(row(2));
+    metadata.apply(weighing(3, 4_900));
+    metadata.apply(weighing(4, 300));
+    await metadata.flush();
+    expect(slots()).toEqual(numbers(4));
+  });
+
+  test("gives up on a database that hangs, and the rows stay queued", async () => {
+    const { metadata, store } = await connected();
+    store.applySlots = () => new Promise(() => undefined);
+    metadata.apply(row(2));
+    await metadata.flush();
+    expect(metadata.backlog).toBe(1);
+  });
+
+  test("does not wait for a database that is down", async () => {
+    const { metadata, store } = await connected();
+    store.isDown = true;
+    metadata.databaseChanged();
+    metadata.apply(row(2));
+    const later = new Promise((resolve) => setImmediate(resolve, "waited"));
+    expect(await Promise.race([metadata.flush(), later])).toBeUndefined();
+  });
+});
+
 describe("a master's database", () => {
   test("gets no gap if it is replaced by an empty one while a batch waits", async () => {
     const { metadata, store, slots } = await begin(3);

@@ -11,6 +11,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { AppliedBatch, MasterStore, ObjectClusterRow } from "@redoubt/database";
 import { type ApplyEffect, slotWeight } from "@redoubt/protocol";
 import type { Logger } from "pino";
+import { withTimeout } from "../../runtime/async/promises.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import { DatabaseCopy } from "./database-copy.ts";
 import { batchOf } from "./master-rows.ts";
@@ -25,6 +26,8 @@ const BATCH_DELAY_MS = 500;
 /** Under load they wait longer, so that an object which changes often has its head written once for many versions. */
 const BUSY_WEIGHT = 200;
 const BUSY_BATCH_DELAY_MS = 1_500;
+/** The longest that a query waits for queued rows. It must still be answered within the manager's timeout. */
+const FLUSH_TIMEOUT_MS = 750;
 const RETRY_MS = 500;
 /** About 50 MB. Beyond it, the oldest slots are dropped and later fetched from a peer. */
 const QUEUE_WEIGHT_MAX = 50_000;
@@ -53,6 +56,8 @@ export class MasterMetadata {
   #busy = false;
   #closed = false;
   #hurry = new AbortController();
+  /** The flushes in progress, and the slot that each waits for. */
+  readonly #flushes = new Map<() => void, number>();
   /** The last slot known to be in Postgres; undefined until queried. */
   #appliedSlot: number | undefined;
   readonly #clusters = new Map<number, ObjectClusterRow>();
@@ -110,6 +115,20 @@ export class MasterMetadata {
     this.#hurry.abort();
   }
 
+  /** Writes the queued slots now. Gives up if the database is down, far behind or slow. */
+  async flush(): Promise<void> {
+    const slot = this.#queue.at(-1)?.slot ?? 0;
+    if (slot <= this.appliedSlot || !this.isConnected || this.isBehind) return;
+    let done = (): void => undefined;
+    const written = new Promise<void>((resolve) => {
+      done = resolve;
+    });
+    this.#flushes.set(done, slot);
+    this.hurry();
+    await withTimeout(written, FLUSH_TIMEOUT_MS, undefined);
+    this.#flushes.delete(done);
+  }
+
   /** Call when the database went down or was replaced, so that its applied slot is queried again. */
   databaseChanged(): void {
     this.#appliedSlot = undefined;
@@ -164,6 +183,7 @@ export class MasterMetadata {
   #notify(applied: number): void {
     this.#appliedSlot = applied;
     this.#parts.onApplied(applied);
+    for (const [done, slot] of this.#flushes) if (slot <= applied) done();
   }
 
   /** One transaction; false when nothing is left to do. */
@@ -180,7 +200,8 @@ export class MasterMetadata {
       return this.#parts.mayCopy() && this.#copy(store, applied, Math.max(missing, rowsAfter));
     }
     if (this.#queue.length === 0) return false;
-    if (this.#queue.length < BATCH_SLOTS && this.#weight < BATCH_WEIGHT_MAX) {
+    const isAwaited = [...this.#flushes.values()].some((slot) => slot > applied);
+    if (!isAwaited && this.#queue.length < BATCH_SLOTS && this.#weight < BATCH_WEIGHT_MAX) {
       await this.#delay(BATCH_DELAY_MS);
       if (this.#weight >= BUSY_WEIGHT && this.#weight < BATCH_WEIGHT_MAX / 2) await this.#delay(BUSY_BATCH_DELAY_MS);
     }

@@ -20,10 +20,14 @@ export interface MasterQueryParts {
   readonly openingTimes: OpeningTimes;
 }
 
+/** Rows are written in batches. These answers would lack the last seconds, and do not say which slot they cover. */
+const NEEDS_LATEST_ROWS = new Set<MetadataQueryMessage["about"]["kind"]>(["object", "objects", "request", "versions"]);
+
 /** Never rejects; errors are returned in the response. */
 export async function answerMasterQuery(parts: MasterQueryParts, query: MetadataQueryMessage): Promise<unknown> {
   try {
     await refuseIncomplete(parts, query.about);
+    if (NEEDS_LATEST_ROWS.has(query.about.kind)) await parts.metadata.flush();
     return await answer(parts, query);
   } catch (error) {
     return { error: error instanceof Error ? error.message : String(error) };
