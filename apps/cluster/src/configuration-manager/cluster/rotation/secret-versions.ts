@@ -15,6 +15,7 @@ import { dataLayout } from "../../../runtime/data-layout.ts";
 import { type SecretFiles, textOrNull, writeSecretFiles } from "../../../adapters/disk/secret-files.ts";
 import { rotatedUserKeys } from "../../../traffic-regulator/end-users/user-keys.ts";
 import { RETIRED_KEYS_FILE, readRetiredKeys } from "../../access/audit/retired-keys.ts";
+import { recordRotatedKeys } from "../../overview/resources/key-records.ts";
 import type { RotationPhase, SecretGroup } from "../../storage/stored-rotation.ts";
 
 const paths = dataLayout("");
@@ -73,6 +74,7 @@ export function applyPhase(data: string, phase: RotationPhase, now = Date.now())
   const staged = readStaged(folder);
   if (phase === "prepare") return writeSecretFiles(data, staged?.meanwhile ?? {});
   if (phase !== "retire") return writeSecretFiles(data, staged?.after ?? {});
+  recordRotatedKeys(data, staged?.after ?? {});
   const retired = readRetiredKeys(folder).map(({ privateKey, until }) => ({ privateKey, until: until ?? now }));
   return writeSecretFiles(data, { ...(retired.length > 0 && { [RETIRED]: JSON.stringify(retired) }), [STAGED]: null });
 }

@@ -36,7 +36,6 @@ test.each([
   await stage();
   for (const phase of ["install", "retire"] as const) applyPhase(at("own"), phase);
   expect(problems()).toEqual([]);
-  recordKeys(at("own"));
   take("other", path);
   expect(problems()).toEqual([`${path} ${foreign}`]);
   take("older", path);
@@ -46,7 +45,6 @@ test.each([
 test("the whole authority from before a rotation is recognized, until the records are deleted", async () => {
   await stage();
   for (const phase of ["install", "retire"] as const) applyPhase(at("own"), phase);
-  recordKeys(at("own"));
   take("older", "ca");
   expect(problems()).toEqual(
     ["ca/key.pem", "ca/membership-key.pem"].map((path) => `${path} is a copy from before a rotation`),
@@ -63,4 +61,13 @@ test("a rotation that has replaced only some files is neither a problem nor reco
   recordKeys(at("own"));
   expect(problems()).toEqual([]);
   expect(readFileSync(at("own", "key-records.json"), "utf8")).toBe(recorded);
+});
+
+test("a rotation records only the keys that it has replaced", async () => {
+  await stageSecrets(at("own"), "test", { id: "1", groups: ["user-key"] });
+  take("other", "ca/key.pem");
+  take("other", "ca/certificate.pem");
+  for (const phase of ["install", "retire"] as const) applyPhase(at("own"), phase);
+  take("older", "ca");
+  expect(problems()).toEqual([]);
 });

@@ -39,13 +39,19 @@ const isRotating = (data: string): boolean => existsSync(join(dataLayout(data).a
 const readRecords = (data: string): Records =>
   tryOr(() => recordsSchema.parse(JSON.parse(readFileSync(dataLayout(data).keyRecords, "utf8"))), {});
 
-/** Undefined if the file is missing or damaged. */
-function presentKey(data: string, { path, constantOf }: KeyFile): { constant: string; version: string } | undefined {
-  return tryOr(() => {
-    const text = textOf(data, path);
-    return { constant: constantOf ? digestOf(constantOf(text)) : "", version: digestOf(text) };
-  }, undefined);
+interface Key {
+  readonly constant: string;
+  readonly version: string;
 }
+
+const keyOf = ({ constantOf }: KeyFile, text: string): Key => ({
+  constant: constantOf ? digestOf(constantOf(text)) : "",
+  version: digestOf(text),
+});
+
+/** Undefined if the file is missing or damaged. */
+const presentKey = (data: string, file: KeyFile): Key | undefined =>
+  tryOr(() => keyOf(file, textOf(data, file.path)), undefined);
 
 function isPair(data: string, path: string, publicPath: string): boolean {
   const keyIn = (file: string) => createPublicKey(textOf(data, file));
@@ -78,14 +84,25 @@ export function replacedKeys(data: string, lost: readonly string[]): LostKey[] {
 
 /** Call only while no key has a problem. */
 export function recordKeys(data: string): void {
-  if (isRotating(data)) return;
+  if (!isRotating(data)) record(data, (file) => presentKey(data, file));
+}
+
+/** Call before a rotation ends. Otherwise an old key that is put back before the next check would pass as the current one. */
+export function recordRotatedKeys(data: string, texts: Readonly<Record<string, string>>): void {
+  record(data, (file) => {
+    const text = texts[file.path];
+    return text === undefined ? undefined : keyOf(file, text.trim());
+  });
+}
+
+function record(data: string, currentKey: (file: KeyFile) => Key | undefined): void {
   const known = readRecords(data);
   const records = { ...known };
   for (const file of KEY_FILES) {
-    const present = presentKey(data, file);
-    if (present === undefined) continue;
-    const versions = [...new Set([...(known[file.path]?.versions ?? []), present.version])];
-    records[file.path] = { constant: present.constant, versions };
+    const key = currentKey(file);
+    if (key === undefined) continue;
+    const { constant = key.constant, versions = [] } = known[file.path] ?? {};
+    records[file.path] = { constant, versions: [...new Set([...versions, key.version])] };
   }
   if (!isDeepStrictEqual(records, known))
     tryWrite(() => replaceFile(dataLayout(data).keyRecords, JSON.stringify(records), { mode: 0o600 }));
