@@ -21,7 +21,9 @@ export async function openMailServer(port = 0): Promise<StandInMailServer> {
     socket.on("error", () => undefined);
     let mail: string[] | undefined;
     const say = (reply: string) => socket.write(`${reply}\r\n`);
-    createInterface(socket).on("line", (line) => {
+    // The interface repeats the socket's errors.
+    const lines = createInterface(socket).on("error", () => undefined);
+    lines.on("line", (line) => {
       if (mail === undefined) {
         const isData = /^data$/i.test(line);
         if (isData) mail = [];
