@@ -1,5 +1,5 @@
 /** Retention on a real cluster under load: the policy, archiving, evidence, the explorer, the console, and a backup. */
-import { mkdirSync, readdirSync, renameSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import { callUntilAnswered, closeConnections, type Json } from "../harness/http.ts";
@@ -67,7 +67,7 @@ const dropped = check("history older than the limit is dropped, and the change i
 });
 
 const archived = check("segments wait while the archive folder is missing, and then move", [dropped], async () => {
-  await when("the failure is shown", ({ replicas }) =>
+  const failing = await when("the failure is shown", ({ replicas }) =>
     replicas.every(
       ({ unarchivedSegments, problem }) => Number(unarchivedSegments) > 0 && problem?.includes("does not exist"),
     ),
@@ -75,8 +75,17 @@ const archived = check("segments wait while the archive folder is missing, and t
   expect(JSON.stringify(await cluster.api.incidents.list.query({ limit: 20 }))).toContain(
     "Retention fails on state-rep",
   );
+  const waiting = failing.replicas.flatMap(({ node, server }) => {
+    const journal = join(cluster.data, "nodes", node, server, "journal");
+    return readdirSync(journal).flatMap((name) => (name.endsWith(".dropped") ? join(journal, name) : []));
+  });
+  expect(waiting.length).toBeGreaterThanOrEqual(failing.replicas.length);
   renameSync(beside("unmounted"), beside("archive"));
-  await when("all are archived", ({ replicas }) => replicas.every((each) => !each.unarchivedSegments && !each.problem));
+  // The load keeps dropping segments, so the count need not reach zero until the horizon is held.
+  await when(
+    "those that waited are archived",
+    ({ replicas }) => !waiting.some(existsSync) && replicas.every(({ problem }) => !problem),
+  );
   const files = readdirSync(beside("archive"), { recursive: true, encoding: "utf8" });
   // The first segment was full, and has been compressed if later ones closed before it was dropped.
   const firsts = files.filter((name) => /\/0000000001-[0-9a-f]{16}\.(segment|archive)$/.test(name));
@@ -118,6 +127,7 @@ const held = check("an open incident holds the horizon", [dropped, after([archiv
   attackId = hold?.path?.split("/").at(-1) ?? "";
   const { horizon } = await when("twice the limit has passed", () => Date.now() > attackedAt + 2 * WINDOW_MS);
   expect(Date.parse(horizon?.at ?? "")).toBeLessThan(attackedAt);
+  await when("no segment waits", ({ replicas }) => replicas.every((each) => each.unarchivedSegments === 0));
   const replay = await cluster.attempt("quarantine", "replay", attackId);
   expect(JSON.stringify(replay.value)).toContain('"failed"');
   const metrics = await cluster.metrics();
