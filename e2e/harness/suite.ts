@@ -67,14 +67,13 @@ export function check(name: string, ...args: Declared<unknown>): Need {
     run().catch((cause) => {
       throw new Error(`The prerequisite "${name}" failed`, { cause });
     });
-  test(name, async ({ annotate, skip, task }) => {
+  test(name, async ({ annotate, skip }) => {
     const figures = await run()
       .finally(() => reported.add(needed))
       .catch((error: unknown) => {
         // Only CI fails for lack of a browser.
         const lack = process.env.CI ? undefined : NoBrowser.behind(error);
         if (lack === undefined) throw error;
-        Object.assign(task.meta, { skippedBecause: lack.message });
         skip(lack.message);
       });
     if (typeof figures === "string") await annotate(figures);

@@ -24,7 +24,7 @@ import { runGroup } from "../test/process-group.mjs";
  * @property {string} status
  * @property {string} fullName
  * @property {string[] | null} failureMessages
- * @property {{ skippedBecause?: string }} [meta] set by a cluster check that lacks a browser
+ * @property {{ skippedBecause?: string }} [meta] set by `skip-reasons.mjs`
  */
 
 /** @typedef {{ name: string, status: string, message: string, assertionResults: VitestTest[] }} VitestFile */
@@ -58,11 +58,15 @@ export function countVitest(report) {
   const reasons = report.testResults
     .flatMap(({ assertionResults }) => assertionResults)
     .flatMap(({ meta }) => meta?.skippedBecause ?? []);
+  const skips = [...new Set(reasons)].map((reason) => ({
+    reason,
+    tests: reasons.filter((each) => each === reason).length,
+  }));
   return {
     passed: report.numPassedTests,
     failed: report.numFailedTests + report.numTodoTests + brokenFiles,
     ...(failures.length > 0 && { failures }),
-    ...(failures.length === 0 && reasons.length > 0 && { skipped: reasons.length, reason: reasons[0] }),
+    ...(skips.length > 0 && { skips }),
   };
 }
 
@@ -75,7 +79,9 @@ export async function runVitest({ args, limitMs, environment, reporter = "defaul
   const reportPath = join(folder, "report.json");
   const errorsPath = join(folder, "unhandled.txt");
   try {
-    const reporters = [reporter, "json", join(projectRoot, "tooling/check/unhandled-errors.mjs")];
+    const own = ["skip-reasons.mjs", "unhandled-errors.mjs"].map((file) => join(projectRoot, "tooling/check", file));
+    // Reporters run in this order, and the JSON report must include the reasons for skips.
+    const reporters = [reporter, ...own, "json"];
     const command = ["node_modules/vitest/vitest.mjs", "run", ...reporters.map((each) => `--reporter=${each}`)];
     const { code, reason } = await runGroup(
       process.execPath,

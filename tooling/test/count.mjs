@@ -4,7 +4,7 @@
  * @typedef {object} Count
  * @property {number} passed
  * @property {number} failed
- * @property {number} [skipped] tests that could not run here, for the reason given
+ * @property {{ reason: string, tests: number }[]} [skips] why tests could not run here, and how many for each reason
  * @property {string} [reason] one line on why it failed, when the output does not say
  * @property {string[]} [failures] one line for each failed test: its file, name and error
  */
@@ -28,9 +28,9 @@ const MAX_FAILURES_LISTED = 10;
  * @param {Count} count
  * @returns {string[]}
  */
-export function describeFailures(part, { failed, skipped, reason, failures = [] }) {
+export function describeFailures(part, { failed, skips = [], reason, failures = [] }) {
   if (failed === 0)
-    return skipped ? [`SKIPPED ${part}: ${skipped} ${skipped === 1 ? "test" : "tests"}, because ${reason}`] : [];
+    return skips.map((skip) => `SKIPPED ${part}, ${skip.tests} ${skip.tests === 1 ? "test" : "tests"}: ${skip.reason}`);
   const lines = failures.slice(0, MAX_FAILURES_LISTED);
   if (failures.length > lines.length) lines.push(`and ${failures.length - lines.length} more`);
   if (reason !== undefined) lines.push(reason);

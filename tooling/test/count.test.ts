@@ -1,9 +1,12 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { countVitest } from "../check/unit.mjs";
+import { countVitest, runVitest } from "../check/unit.mjs";
 import { projectRoot } from "../setup/workspaces.mjs";
 import { describeFailures, sum } from "./count.mjs";
 import { countPlaywright } from "./playwright.mjs";
 import { runGroup } from "./process-group.mjs";
+import { testFolder } from "./test-folder.test-support.ts";
 
 describe("reports of test runners", () => {
   test("an unfinished unit test counts as failed, and so does a file that does not load; one that lacks its program does not count", () => {
@@ -32,14 +35,27 @@ describe("reports of test runners", () => {
     });
   });
 
-  test("a check that lacks a browser is counted as skipped, with the remedy", () => {
-    const assertionResults = [
-      { status: "passed", fullName: "answers", failureMessages: [], meta: {} },
-      { status: "skipped", fullName: "renders", failureMessages: [], meta: { skippedBecause: "install Chromium" } },
-    ];
-    const testResults = [{ name: `${projectRoot}/a.e2e.ts`, status: "passed", message: "", assertionResults }];
-    const count = countVitest({ numPassedTests: 1, numFailedTests: 0, numTodoTests: 0, testResults });
-    expect(count).toEqual({ passed: 1, failed: 0, skipped: 1, reason: "install Chromium" });
+  test("tests that skip themselves are counted by their reason, and one that a filter leaves out is not", async () => {
+    const folder = testFolder();
+    const source = `
+      test("chosen: passes", () => {});
+      test("chosen: needs a browser", ({ skip }) => skip("install Chromium"));
+      describe("chosen: need a database", () => {
+        beforeEach(({ skip }) => skip(true, "install PostgreSQL"));
+        test("reads", () => {});
+        test("writes", () => {});
+      });
+      test("left out", () => {});`;
+    writeFileSync(join(folder, "a.test.mjs"), source);
+    const args = ["--root", folder, "--globals", "-t", "chosen"];
+    expect(await runVitest({ args, limitMs: 50_000, reporter: "dot" })).toEqual({
+      passed: 1,
+      failed: 0,
+      skips: [
+        { reason: "install Chromium", tests: 1 },
+        { reason: "install PostgreSQL", tests: 2 },
+      ],
+    });
   });
 
   test("a failed browser test is named", () => {
@@ -66,8 +82,17 @@ test("the summary lists the first ten failures of a part and its reason, and not
   const lines = describeFailures("unit", { passed: 0, failed: 12, failures, reason: "timed out" });
   expect(lines.slice(9)).toEqual(["FAILED unit: test 9", "FAILED unit: and 2 more", "FAILED unit: timed out"]);
   expect(describeFailures("hosts", { passed: 0, failed: 0, reason: "skipped" })).toEqual([]);
-  const skipped = { passed: 0, failed: 0, skipped: 3, reason: "no Chromium was found" };
-  expect(describeFailures("browser", skipped)).toEqual(["SKIPPED browser: 3 tests, because no Chromium was found"]);
+});
+
+test("the summary has a line for each reason why tests were skipped", () => {
+  const skips = [
+    { reason: "no Chromium was found", tests: 3 },
+    { reason: "needs root", tests: 1 },
+  ];
+  expect(describeFailures("unit", { passed: 5, failed: 0, skips })).toEqual([
+    "SKIPPED unit, 3 tests: no Chromium was found",
+    "SKIPPED unit, 1 test: needs root",
+  ]);
 });
 
 test("parts add up", () => {

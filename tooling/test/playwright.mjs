@@ -71,7 +71,8 @@ export async function runPlaywright(scratch, limitMs, variables) {
     if (!(error instanceof NoBrowser) || variables.CI) throw error;
     // The settings need a program, which a listing does not launch.
     const { report, code, reason } = await run(process.execPath, ["--list", "--reporter=json"]);
-    const skipped = parse(report).stats?.skipped;
-    return skipped ? { passed: 0, failed: 0, skipped, reason: error.message } : countPlaywright(report, code, reason);
+    const tests = parse(report).stats?.skipped;
+    if (!tests) return countPlaywright(report, code, reason);
+    return { passed: 0, failed: 0, skips: [{ reason: error.message, tests }] };
   }
 }
