@@ -107,6 +107,17 @@ describe("a server's next process", () => {
     expect(runner.report.lastExit).not.toHaveProperty("isOrdered");
   });
 
+  it("reports an unknown cause only if an adopted process exited by itself", async () => {
+    const endAdopted = () =>
+      runner.ended(records.at(-1) as ProcessRecord, { adopted: true, signal: null, exitCode: null });
+    endAdopted();
+    expect(runner.report.lastExit?.cause).toBe("cause unknown");
+    await pauseMs();
+    runner.shutDown(runner.report.incarnation);
+    endAdopted();
+    expect(runner.report.lastExit).toMatchObject({ cause: "stopped on purpose", isOrdered: true });
+  });
+
   it("is not killed by a command for an earlier one", async () => {
     const { incarnation } = runner.report;
     end();

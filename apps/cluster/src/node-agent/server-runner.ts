@@ -20,7 +20,7 @@ import {
   stop,
 } from "../adapters/supervisor/index.ts";
 import { TLS_FILES } from "../runtime/data-layout.ts";
-import { writeKeys, writeForServer } from "../runtime/identity-files.ts";
+import { writeForServer, writeKeys } from "../runtime/identity-files.ts";
 import { isIdentityOld } from "../runtime/identity-renewal.ts";
 import { processIncarnation } from "../runtime/incarnation.ts";
 import type { Separated } from "./separation/separator.ts";
@@ -58,6 +58,12 @@ export interface RunnerDependencies {
   /** Prepares the files and the enclosure of the next process, if its component is separated. */
   readonly separate: (order: ServerOrder) => Promise<Separated | undefined>;
   readonly changed: () => void;
+}
+
+function exitCause({ adopted, signal, exitCode }: ProcessEnd, isOrdered: boolean): string {
+  // Only its parent learns how a process exited.
+  if (adopted) return isOrdered ? "stopped on purpose" : "cause unknown";
+  return signal ? `signal ${signal}` : `exit code ${exitCode}`;
 }
 
 export class ServerRunner {
@@ -207,8 +213,8 @@ export class ServerRunner {
     this.#isShutDown ||= this.#dependencies.isRestartPlanned(record);
     this.#nativeCrashes = NATIVE_CRASHES.has(end.signal) ? this.#nativeCrashes + 1 : 0;
     if (this.#nativeCrashes > 0 && this.#nativeCrashes % 2 === 0) this.#dependencies.discardStore?.();
-    const cause = end.adopted ? "cause unknown" : end.signal ? `signal ${end.signal}` : `exit code ${end.exitCode}`;
     const isOrdered = this.#isShutDown || this.order.desired !== "running";
+    const cause = exitCause(end, isOrdered);
     const { incarnation } = this.#report;
     const lastExit = { incarnation, at: Date.now(), cause, ...(isOrdered && { isOrdered }) };
     this.#update({ state: this.order.desired === "running" ? "exited" : "stopped", pid: null, serial: "", lastExit });

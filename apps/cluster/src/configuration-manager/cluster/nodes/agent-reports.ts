@@ -35,7 +35,14 @@ const serverReport = z.looseObject({
       z.object({ mechanism: z.literal("none"), reason: text(10_000) }),
     ])
     .optional(),
-  lastExit: z.object({ incarnation: name, at: time, cause: z.string().regex(/^[ -~]{0,200}$/) }).optional(),
+  lastExit: z
+    .object({
+      incarnation: name,
+      at: time,
+      cause: z.string().regex(/^[ -~]{0,200}$/),
+      isOrdered: z.boolean().optional(),
+    })
+    .optional(),
 });
 
 const finding = z.object({

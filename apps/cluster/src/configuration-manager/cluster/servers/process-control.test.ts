@@ -2,10 +2,10 @@ import type { HealthReportMessage, ServerReport } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { useScratch } from "../../../adapters/testing/scratch.test-support.ts";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
-import { Registry } from "../../membership/registry.ts";
 import { type AgentMessageParts, takeAgentMessage } from "../../agent-messages.ts";
-import { MemoryFile } from "../../storage/memory.ts";
 import { CertificateIssuer } from "../../membership/certificates.ts";
+import { Registry } from "../../membership/registry.ts";
+import { MemoryFile } from "../../storage/memory.ts";
 import { ProcessControl, type ProcessControlParts } from "./process-control.ts";
 
 const SERVER = "execution-server-1";
@@ -15,10 +15,13 @@ const scratch = useScratch();
 let memory: MemoryFile;
 let parts: AgentMessageParts;
 let orders: unknown[];
+let logged: unknown[];
 
 beforeEach(() => {
   memory = new MemoryFile(scratch.path);
   orders = [];
+  logged = [];
+  const log = (fields: object, message: string) => logged.push({ message, ...fields });
   const registry = new Registry(
     { nodes: [{ name: "node-1", address: "127.0.1.1" }] } as unknown as ClusterFile,
     memory,
@@ -27,7 +30,7 @@ beforeEach(() => {
     memory,
     registry,
     certificates: new CertificateIssuer(undefined as never, memory),
-    server: { log: { info: ignore }, send: (_node: string, order: unknown) => orders.push(order) },
+    server: { log: { info: log, warn: log }, send: (_node: string, order: unknown) => orders.push(order) },
     membership: { nodeOf: () => "node-1", publishDirectory: ignore, bringUpToDate: ignore },
     regulator: { serverGone: ignore, configureSoon: ignore },
     nodes: { isLockedOut: () => false, isHere: () => false, isLocal: () => true },
@@ -52,7 +55,11 @@ afterEach(() => {
   memory.write();
 });
 
-function report(serial: string, agent: Pick<HealthReportMessage, "startedAt" | "sequence">): void {
+function report(
+  serial: string,
+  agent: Pick<HealthReportMessage, "startedAt" | "sequence">,
+  lastExit?: ServerReport["lastExit"],
+): void {
   const server: ServerReport = {
     server: SERVER,
     component: "execution-server",
@@ -62,6 +69,7 @@ function report(serial: string, agent: Pick<HealthReportMessage, "startedAt" | "
     serial,
     evidenceKeyPem: "",
     since: 1,
+    ...(lastExit && { lastExit }),
   };
   const host = { load: 1, memoryFreeBytes: 1, memoryTotalBytes: 2 };
   const rest = { node: "node-1", pid: 5, at: 1, membershipVersion: 1, processes: [], host };
@@ -90,4 +98,20 @@ test("a running process whose certificate is revoked is replaced", () => {
   parts.control.repeatDiscards();
   parts.control.repeatDiscards();
   expect(orders).toEqual([{ kind: "processOrder", server: SERVER, incarnation: "1.BB", action: "shutDown" }]);
+});
+
+const EARLIER_EXIT = { incarnation: "1.AA", at: Date.UTC(2026, 0, 2), cause: "signal SIGKILL", isOrdered: true };
+
+test("a new manager logs when an earlier process exited, and that it was stopped on purpose", () => {
+  report("BB", { startedAt: 1, sequence: 1 }, EARLIER_EXIT);
+  expect(logged).toMatchObject([{ message: "process exited", isOrdered: true, exitedAt: "2026-01-02T00:00:00.000Z" }]);
+});
+
+test.each([
+  ["at", 9e15],
+  ["isOrdered", { text: "yes" }],
+])("a report whose last exit has an invalid %s is ignored", (field, value) => {
+  report("BB", { startedAt: 1, sequence: 1 }, { ...EARLIER_EXIT, [field]: value });
+  expect(logged).toMatchObject([{ message: "ignoring an invalid message", field: `servers.0.lastExit.${field}` }]);
+  expect(parts.registry.server(SERVER)?.report).toBeUndefined();
 });

@@ -59,10 +59,13 @@ export class ProcessControl {
     return isOrdered && component !== "configuration-manager" && incarnation.startsWith(`${placed.incarnation}.`);
   }
 
-  ended({ server, component }: ServerView, process: EndedProcess): void {
-    const { incarnation, serial, cause } = process;
+  ended({ server, component, report }: ServerView, process: EndedProcess): void {
+    const { incarnation, serial, cause, isOrdered = false } = process;
     const { server: links, memory, certificates, membership, regulator } = this.#parts;
-    links.log.info({ server, incarnation, cause }, "process exited");
+    // A new manager learns of each server's last exit, however long ago it was.
+    const exit = report?.lastExit?.incarnation === incarnation ? report.lastExit : undefined;
+    const exitedAt = exit && new Date(exit.at).toISOString();
+    links.log.info({ server, incarnation, cause, isOrdered, exitedAt }, "process exited");
     const { discarded } = memory.value;
     const index = discarded.indexOf(`${server} ${incarnation}`);
     if (index >= 0) discarded.splice(index, 1);
