@@ -12,9 +12,11 @@ const [ca, cert, key] = ["ca.crt", "admin.crt", "admin.key"].map((file) => readF
 const agent = new Agent({ ca, cert, key });
 const CHECK_MS = 200;
 
-/** Follows one kind of object. @param {string} path @returns {Map<string, any>} */
+/** Follows one kind of object, and reconnects however the watch ends. @param {string} path @returns {Map<string, any>} */
 function watched(path) {
   const objects = new Map();
+  /** @param {Error} error */
+  const report = ({ message }) => process.stderr.write(`watch of ${path} failed: ${message}\n`);
   const watch = () =>
     get(`${server}${path}?watch=true`, { agent }, (response) => {
       objects.clear();
@@ -24,8 +26,10 @@ function watched(path) {
           if (type === "DELETED") objects.delete(object.metadata.uid);
           else if (type !== "ERROR") objects.set(object.metadata.uid, object);
         })
-        .on("close", watch);
-    });
+        .on("error", report);
+    })
+      .on("error", report)
+      .on("close", () => setTimeout(watch, CHECK_MS));
   watch();
   return objects;
 }
