@@ -13,15 +13,17 @@ import { join } from "node:path";
 export function licences(root) {
   /** @type {Record<string, LockEntry>} */
   const packages = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8")).packages;
-  const parts = Object.entries(packages)
-    .filter(
-      ([path, entry]) => path.includes("node_modules/") && !entry.dev && !entry.link && existsSync(join(root, path)),
-    )
-    .map(([path, { version, license }]) => {
-      const name = path.slice(path.lastIndexOf("node_modules/") + "node_modules/".length);
-      const files = readdirSync(join(root, path)).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file));
-      const texts = files.map((file) => readFileSync(join(root, path, file), "utf8").trim());
-      return [`${name} ${version}: ${license ?? "see its text"}`, ...texts].join("\n\n");
-    });
+  const installed = Object.entries(packages).filter(
+    ([path, entry]) => path.includes("node_modules/") && !entry.dev && !entry.link && existsSync(join(root, path)),
+  );
+  /** Packages by their licence's text, because many have the same one. @type {Map<string, string[]>} */
+  const packagesByText = new Map();
+  for (const [path, { version, license }] of installed) {
+    const name = path.slice(path.lastIndexOf("node_modules/") + "node_modules/".length);
+    const files = readdirSync(join(root, path)).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file));
+    const text = files.map((file) => readFileSync(join(root, path, file), "utf8").trim()).join("\n\n");
+    packagesByText.set(text, [...(packagesByText.get(text) ?? []), `${name} ${version}: ${license ?? "see its text"}`]);
+  }
+  const parts = [...packagesByText].map(([text, names]) => `${names.join("\n")}\n\n${text}`.trim());
   return `${parts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`;
 }
