@@ -122,6 +122,7 @@ const sharingReleaseParts = [
     aliases: ["upgrade-740c09da"],
   },
   { name: "upgrade-0.3.0", minutes: 40, lock: RELEASES, e2e: "upgrade", env: { E2E_RELEASE: "2d2ba435" } },
+  { name: "upgrade-0.4.0", minutes: 40, lock: RELEASES, e2e: "upgrade", env: { E2E_RELEASE: "eaa15223" } },
   { name: "repair-ff5652bd", minutes: 60, lock: RELEASES, e2e: "repair/bank", env: { E2E_RELEASE: "ff5652bd" } },
   ...[1, 2, 3, 4, 5].map((shard) => ({
     name: `lifecycle-pairs-${shard}`,
