@@ -79,6 +79,9 @@ export const LIMITS = {
   unlabelledMs: 500,
 } as const;
 
+/** Characters of the reason that an administrator gives for a change. */
+export const REASON_LENGTH = { min: 3, max: 500 } as const;
+
 const relations: readonly [boolean, string][] = [
   [LIMITS.changeBytesMax < LIMITS.frameBytesMax, "a state change must fit into a frame"],
   [

@@ -3,6 +3,7 @@ import { GeistSans } from "geist/font/sans";
 import type { Metadata } from "next";
 import { headers } from "next/headers";
 import { ThemeProvider } from "next-themes";
+import { NuqsAdapter } from "nuqs/adapters/next/app";
 import type { ReactNode } from "react";
 import { NonceProvider } from "@/ui/nonce-provider";
 import "./globals.css";
@@ -16,7 +17,9 @@ export default async function RootLayout({ children }: { children: ReactNode }) 
     <html lang="en" className={`${GeistSans.variable} ${GeistMono.variable}`} suppressHydrationWarning>
       <body>
         <ThemeProvider attribute="class" defaultTheme="system" enableSystem disableTransitionOnChange nonce={nonce}>
-          <NonceProvider nonce={nonce}>{children}</NonceProvider>
+          <NonceProvider nonce={nonce}>
+            <NuqsAdapter>{children}</NuqsAdapter>
+          </NonceProvider>
         </ThemeProvider>
       </body>
     </html>

@@ -21,6 +21,13 @@ test("reports an error that arrives after its form has closed", async () => {
   expect(reported).toEqual([error]);
 });
 
+test("reports the error of a change that is confirmed after its row has gone", async () => {
+  const { form, reported, close } = openForm(() => Promise.reject(error));
+  close();
+  await expect(form.mutate()).rejects.toBe(error);
+  expect(reported).toEqual([error]);
+});
+
 test("leaves the errors of an open form to it, also if it has sent again", async () => {
   const { form, reported, close } = openForm(() => Promise.reject(error));
   await Promise.allSettled([form.mutate(), form.mutate()]);

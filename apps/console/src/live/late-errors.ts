@@ -8,7 +8,7 @@ export function watchLateErrors(cache: MutationCache, report: (error: Error) => 
   const withoutForm = new WeakSet<object>();
   return cache.subscribe((event) => {
     if (event.type === "observerRemoved" && !event.observer.hasListeners()) withoutForm.add(event.mutation);
-    if (event.type === "observerAdded") withoutForm.delete(event.mutation);
+    if (event.type === "observerAdded") withoutForm[event.observer.hasListeners() ? "delete" : "add"](event.mutation);
     if (event.type === "updated" && event.action.type === "error" && withoutForm.has(event.mutation))
       report(event.action.error);
   });

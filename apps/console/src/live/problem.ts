@@ -22,7 +22,18 @@ export const errorsOfChanges = new WeakSet<object>();
 
 const UNANSWERED = "No answer arrived, so this may or may not have taken effect. Check before you repeat it.";
 
+/** An error for a form to show that does not come from the manager, such as a wrong password. */
+export class FormProblem extends Error {
+  readonly fields: Problem["fields"];
+  constructor(message: string, field?: string) {
+    super(message);
+    this.fields = field === undefined ? {} : { [field]: message };
+  }
+}
+
 export function problemOf(error: unknown): Problem {
+  if (error instanceof FormProblem)
+    return { sentence: error.message, isMissing: false, isForbidden: false, isTemporary: false, fields: error.fields };
   if (error instanceof TRPCClientError) {
     const known = error as TRPCClientError<AdministrationRouter>;
     const fields = Object.fromEntries((known.data?.fields ?? []).map(({ field, expected }) => [field, expected]));

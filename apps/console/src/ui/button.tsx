@@ -13,6 +13,8 @@ const looks: Record<ButtonLook, string> = {
 export interface ButtonProps extends ComponentProps<"button"> {
   look?: ButtonLook;
   size?: "sm" | "md" | "icon";
+  /** Disables the button. It stays focusable, and gives this reason. */
+  disabledReason?: string | false | undefined;
 }
 
 const sizes = { sm: "h-7 px-2.5 text-xs", md: "h-8 px-3 text-sm", icon: "size-8 justify-center" } as const;
@@ -20,13 +22,21 @@ const sizes = { sm: "h-7 px-2.5 text-xs", md: "h-8 px-3 text-sm", icon: "size-8 
 export function buttonClasses(look: ButtonLook, size: keyof typeof sizes, className?: string): string {
   return classes(
     "inline-flex shrink-0 items-center justify-center gap-1.5 whitespace-nowrap rounded-md font-medium transition-colors",
-    "disabled:pointer-events-none disabled:opacity-50",
+    "disabled:pointer-events-none disabled:opacity-50 aria-disabled:cursor-not-allowed aria-disabled:opacity-50",
     looks[look],
     sizes[size],
     className,
   );
 }
 
-export function Button({ look = "secondary", size = "md", type = "button", className, ...rest }: ButtonProps) {
-  return <button type={type} className={buttonClasses(look, size, className)} {...rest} />;
+export function Button({
+  look = "secondary",
+  size = "md",
+  type = "button",
+  className,
+  disabledReason,
+  ...rest
+}: ButtonProps) {
+  const disabled = disabledReason && { "aria-disabled": true, title: disabledReason, onClick: undefined };
+  return <button type={type} className={buttonClasses(look, size, className)} {...rest} {...disabled} />;
 }

@@ -7,6 +7,7 @@ import { useIsLoggedOut } from "@/live/live-provider";
 import { needsLogIn } from "@/live/problem";
 import { SessionEnded } from "@/live/session-ended";
 import { Banner } from "./banner";
+import { DialogHost } from "./forms/dialog-host";
 import { useInputGuard } from "./forms/use-input-guard";
 
 export interface DialogProps {
@@ -16,6 +17,7 @@ export interface DialogProps {
   description?: ReactNode;
   /** Of the last call. If it lacked a session, the dialog offers the login. */
   error?: unknown;
+  lacksSession?: boolean;
   children: ReactNode;
 }
 
@@ -28,7 +30,7 @@ function firstToFill(popup: HTMLElement | null, openedBy: string): HTMLElement |
   return [...fields].find(({ value }) => value === "") ?? popup?.querySelector("[data-initial-focus]") ?? true;
 }
 
-export function Dialog({ open, onOpenChange, title, description, error, children }: DialogProps) {
+export function Dialog({ open, onOpenChange, title, description, error, lacksSession, children }: DialogProps) {
   const popup = useRef<HTMLDivElement>(null);
   const { onInput, holdsBack, isWarned } = useInputGuard();
   const isLoggedOut = useIsLoggedOut();
@@ -65,7 +67,7 @@ export function Dialog({ open, onOpenChange, title, description, error, children
               {description}
             </Base.Description>
           )}
-          {(isLoggedOut || needsLogIn(error)) && (
+          {(isLoggedOut || lacksSession || needsLogIn(error)) && (
             <SessionEnded
               className="mt-4"
               title={isLoggedOut ? undefined : "Not sent, because your session had ended"}
@@ -76,7 +78,9 @@ export function Dialog({ open, onOpenChange, title, description, error, children
               To discard it, press Escape or Back again.
             </Banner>
           )}
-          <div className="mt-4">{children}</div>
+          <div className="mt-4">
+            <DialogHost>{children}</DialogHost>
+          </div>
         </Base.Popup>
       </Base.Portal>
     </Base.Root>

@@ -94,11 +94,12 @@ export function SelectField({ label, hint, error, className, options, ...input }
   );
 }
 
-export type CheckFieldProps = Pick<FieldFrameProps, "label" | "hint"> &
+export type CheckFieldProps = Pick<FieldFrameProps, "label" | "hint" | "error"> &
   Omit<ComponentProps<"input">, "className" | "type">;
 
 /** A checkbox. */
-export function CheckField({ label, hint, ...input }: CheckFieldProps) {
+export function CheckField({ label, hint, error, ...input }: CheckFieldProps) {
+  const note = error ?? hint;
   const id = useId();
   const noteId = `${id}-note`;
   return (
@@ -107,16 +108,16 @@ export function CheckField({ label, hint, ...input }: CheckFieldProps) {
         id={id}
         type="checkbox"
         className="mt-0.5 accent-accent"
-        aria-describedby={hint === undefined ? undefined : noteId}
+        aria-describedby={note === undefined ? undefined : noteId}
         {...input}
       />
       <div className="flex min-w-0 flex-col gap-1">
         <label htmlFor={id} className="font-medium text-ink-soft text-xs">
           {label}
         </label>
-        {hint !== undefined && (
-          <p id={noteId} className="text-ink-faint text-xs">
-            {hint}
+        {note !== undefined && (
+          <p id={noteId} className={classes("text-xs", error === undefined ? "text-ink-faint" : "text-bad")}>
+            {note}
           </p>
         )}
       </div>

@@ -1,6 +1,6 @@
 "use client";
-/** A text field that takes effect when the typing pauses, and follows when its value changes elsewhere (Back, Clear). */
-import { useEffect, useState } from "react";
+/** A text field that takes effect when the typing pauses, on Enter, or when it loses the focus. */
+import { useEffect, useEffectEvent, useState } from "react";
 import { TextField } from "./field";
 
 export interface TypedFilterProps {
@@ -17,29 +17,29 @@ export interface TypedFilterProps {
 const typingPauseMs = 300;
 
 export function TypedFilter({ label, value, onSettle, placeholder = "any", faultOf, ...rest }: TypedFilterProps) {
-  const [typed, setTyped] = useState(value);
-  const [settled, setSettled] = useState(value);
-  if (value !== settled) {
-    setSettled(value);
-    setTyped(value);
-  }
-  const wanted = typed.trim();
+  // While the field has the focus, it shows what was typed, however late the URL follows.
+  const [typed, setTyped] = useState<string | null>(null);
+  const wanted = typed?.trim() ?? value;
   const fault = wanted === "" ? null : (faultOf?.(wanted) ?? null);
+  const settle = () => wanted !== value && fault === null && onSettle(wanted);
+  const settleLater = useEffectEvent(settle);
   useEffect(() => {
-    if (wanted === settled || fault !== null) return;
-    const timer = setTimeout(() => {
-      setSettled(wanted);
-      onSettle(wanted);
-    }, typingPauseMs);
+    if (typed === null) return;
+    const timer = setTimeout(settleLater, typingPauseMs);
     return () => clearTimeout(timer);
-  }, [wanted, settled, fault, onSettle]);
+  }, [typed]);
   return (
     <TextField
       label={label}
-      value={typed}
+      value={typed ?? value}
       placeholder={placeholder}
       error={fault ?? undefined}
       onChange={(event) => setTyped(event.target.value)}
+      onKeyDown={({ key }) => key === "Enter" && settle()}
+      onBlur={() => {
+        settle();
+        if (fault === null) setTyped(null);
+      }}
       {...rest}
     />
   );

@@ -1,5 +1,5 @@
 /** `redoubt history retention`: limits on the history that a cluster keeps, and the growth of its disks. */
-import { describeTask, formatBytes, formatDuration, parseDuration } from "@redoubt/shared";
+import { describeTask, formatBytes, formatDuration, parseBytes, parseDuration } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
 import { localPath } from "../../arguments/paths.ts";
@@ -17,20 +17,6 @@ interface SetOptions extends CommonOptions {
   readonly archive?: string | false;
 }
 
-const SIZE_UNITS: Readonly<Record<string, number>> = {
-  mb: 1e6,
-  gb: 1e9,
-  tb: 1e12,
-  mib: 2 ** 20,
-  gib: 2 ** 30,
-  tib: 2 ** 40,
-};
-
-function sizeOf(text: string): number {
-  const [, count = "", unit = ""] = /^(\d{1,6}(?:\.\d{1,3})?) ?([a-z]{1,3})$/.exec(text) ?? [];
-  return Math.round(Number(count) * (SIZE_UNITS[unit] ?? 0));
-}
-
 function limitOf(text: string, parse: (text: string) => number | undefined, expected: string): number {
   if (text === "none") return 0;
   const value = parse(text) ?? 0;
@@ -40,7 +26,7 @@ function limitOf(text: string, parse: (text: string) => number | undefined, expe
 
 export const ageLimit = (text: string): number => limitOf(text, parseDuration, "an age such as 36h or 90d");
 export const sizeLimit = (text: string): number =>
-  limitOf(text.toLowerCase(), sizeOf, "a size such as 500MiB, 20GiB or 1TB");
+  limitOf(text.toLowerCase(), parseBytes, "a size such as 500MiB, 20GiB or 1TB");
 
 export function registerRetention(parent: Command): void {
   const retention = parent.command("retention").description("limit the history that the cluster keeps");

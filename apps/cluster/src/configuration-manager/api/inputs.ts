@@ -1,5 +1,5 @@
 /** Input schemas shared by several procedures. Messages state what was expected, because users see them. */
-import { feedComponentSchema, nodeNameProblem, type RequestId } from "@redoubt/shared";
+import { feedComponentSchema, nodeNameProblem, REASON_LENGTH, type RequestId } from "@redoubt/shared";
 import { z } from "zod";
 
 export const requestIdInput = z
@@ -9,8 +9,8 @@ export const requestIdInput = z
 export const reasonInput = z
   .string()
   .trim()
-  .min(3, "expected a reason of at least 3 characters")
-  .max(500, "expected a reason of at most 500 characters");
+  .min(REASON_LENGTH.min, `expected a reason of at least ${REASON_LENGTH.min} characters`)
+  .max(REASON_LENGTH.max, `expected a reason of at most ${REASON_LENGTH.max} characters`);
 export const nameInput = z.string().trim().min(1, "expected a name").max(200, "expected at most 200 characters");
 export const identifierInput = z.string().min(1, "expected an identifier").max(100, "expected at most 100 characters");
 export const componentInput = feedComponentSchema;

@@ -5,6 +5,7 @@
  * The outcome is added to the entry before the caller gets the answer.
  */
 import { initTRPC, TRPCError } from "@trpc/server";
+import superjson from "superjson";
 import { ZodError, type ZodType } from "zod";
 import {
   type Actor,
@@ -14,9 +15,9 @@ import {
   type AuditTrail,
   completionOf,
 } from "./actor.ts";
+import { type FieldAtFault, fieldsAtFault } from "./field-errors.ts";
 import { deniedToTokens, isAllowed, type Permission, permissions } from "./permissions.ts";
 import { type Translation, VERBATIM } from "./pseudonyms.ts";
-import superjson from "superjson";
 
 export interface AdministrationContext {
   /** Null if the caller presented no valid token. */
@@ -56,21 +57,6 @@ const t = initTRPC
       return { ...shape, message, data: { ...data, fields } };
     },
   });
-
-export interface FieldAtFault {
-  field: string;
-  expected: string;
-}
-
-function fieldsAtFault(cause: unknown): FieldAtFault[] {
-  if (cause instanceof ZodError) {
-    return cause.issues.map((issue) => ({ field: issue.path.join(".") || "input", expected: issue.message }));
-  }
-  if (cause instanceof AdministrationError && cause.field !== null) {
-    return [{ field: cause.field, expected: cause.message }];
-  }
-  return [];
-}
 
 function describe(error: TRPCError, fields: FieldAtFault[]): string {
   if (error.cause instanceof ZodError) return fields.map(({ field, expected }) => `${field}: ${expected}`).join("; ");

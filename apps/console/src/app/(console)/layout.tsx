@@ -12,6 +12,7 @@ import { PauseBanner } from "@/features/signatures/pause-banner";
 import { LiveProvider } from "@/live/live-provider";
 import { manager } from "@/server/manager";
 import { requirePerson } from "@/server/session";
+import { DialogHost } from "@/ui/forms/dialog-host";
 
 const eventsAtFirstPaint = 60;
 
@@ -40,20 +41,22 @@ export default async function ConsoleLayout({ children }: { children: ReactNode 
         >
           Skip to content
         </a>
-        <div className="lg:grid lg:grid-cols-[auto_minmax(0,1fr)]">
-          <Sidebar />
-          <div className="min-w-0">
-            <TopBar person={person} />
-            <SectionTabs />
-            <ConnectionBanner />
-            <DevelopmentNotice />
-            <PauseBanner />
-            <main id="content" className="mx-auto w-full max-w-[1480px] px-4 py-6 sm:px-6">
-              <PageGuard>{children}</PageGuard>
-            </main>
-            <LateErrorBanner />
+        <DialogHost>
+          <div className="lg:grid lg:grid-cols-[auto_minmax(0,1fr)]">
+            <Sidebar />
+            <div className="min-w-0">
+              <TopBar person={person} />
+              <SectionTabs />
+              <ConnectionBanner />
+              <DevelopmentNotice />
+              <PauseBanner />
+              <main id="content" className="mx-auto w-full max-w-[1480px] px-4 py-6 sm:px-6">
+                <PageGuard>{children}</PageGuard>
+              </main>
+              <LateErrorBanner />
+            </div>
           </div>
-        </div>
+        </DialogHost>
       </HydrationBoundary>
     </LiveProvider>
   );

@@ -1,11 +1,11 @@
 "use client";
 /** What the list of clients and a client's own page share. */
 import { useQuery } from "@tanstack/react-query";
-import { useState } from "react";
+
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { ClientAccount } from "@/live/types";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { usePermission } from "../shell/use-permission";
@@ -41,18 +41,25 @@ export function ClientKeys({ account: { revokedAt, previousKeyUntil } }: { accou
 
 export function ClientActions({ account: { client, revokedAt }, size }: { account: ClientAccount; size: "sm" | "md" }) {
   const mayManage = usePermission("client.manage");
-  const [action, setAction] = useState<"rotate" | "revoke" | null>(null);
+
   if (!mayManage || revokedAt !== null) return null;
   return (
     <span className="flex justify-end gap-2">
-      <Button size={size} aria-label={`Rotate key of ${client}`} onClick={() => setAction("rotate")}>
+      <DialogButton
+        size={size}
+        aria-label={`Rotate key of ${client}`}
+        dialog={(close) => <RotateKeyDialog client={client} onClose={close} />}
+      >
         Rotate key…
-      </Button>
-      <Button size={size} look="danger" aria-label={`Revoke ${client}`} onClick={() => setAction("revoke")}>
+      </DialogButton>
+      <DialogButton
+        size={size}
+        look="danger"
+        aria-label={`Revoke ${client}`}
+        dialog={(close) => <RevokeClientDialog client={client} onClose={close} />}
+      >
         Revoke…
-      </Button>
-      {action === "rotate" && <RotateKeyDialog client={client} onClose={() => setAction(null)} />}
-      {action === "revoke" && <RevokeClientDialog client={client} onClose={() => setAction(null)} />}
+      </DialogButton>
     </span>
   );
 }

@@ -1,13 +1,14 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
-import { useSearchParams } from "next/navigation";
-import { useCallback } from "react";
+import { useQueryState } from "nuqs";
 import { useTRPC } from "@/live/trpc";
 import type { ClientAccount } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
-import { Button, buttonClasses } from "@/ui/button";
+import { buttonClasses } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { urlText } from "@/ui/forms/url-state";
 import { CommandLine } from "@/ui/hash";
 import { NameLink } from "@/ui/link";
 import { Empty, PageHeader } from "@/ui/page";
@@ -15,7 +16,6 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { TypedFilter } from "@/ui/typed-filter";
 import { Unavailable } from "@/ui/unavailable";
-import { useAction } from "../shell/use-action";
 import { usePermission } from "../shell/use-permission";
 import { AddClientDialog } from "./client-dialogs";
 import { ClientActions, ClientKeys, ClientState, stateOf, useClients } from "./client-parts";
@@ -25,14 +25,8 @@ const rowsMax = 200;
 export function ClientsPanel() {
   const { data, error } = useClients();
   const mayManage = usePermission("client.manage");
-  const [isAdding, setAdding] = useAction("client");
   const hasUsers = useQuery(useTRPC().endUsers.searchable.queryOptions()).data?.hasUsers;
-  const text = useSearchParams().get("q") ?? "";
-  const search = useCallback(
-    (q: string) =>
-      window.history.replaceState(null, "", q === "" ? "/clients" : `/clients?${new URLSearchParams({ q })}`),
-    [],
-  );
+  const [text, search] = useQueryState("q", urlText());
   const found = data?.filter((each) =>
     [each.client, stateOf(each), ...each.roles].some((word) => word.toLowerCase().includes(text.toLowerCase())),
   );
@@ -49,9 +43,9 @@ export function ClientsPanel() {
               </Link>
             )}
             {mayManage && (
-              <Button look="primary" onClick={() => setAdding(true)}>
+              <DialogButton look="primary" action="client" dialog={(close) => <AddClientDialog onClose={close} />}>
                 Add client…
-              </Button>
+              </DialogButton>
             )}
           </>
         }
@@ -72,7 +66,6 @@ export function ClientsPanel() {
       <div className="mt-6 max-w-md">
         <CommandLine command="npx redoubt client list" />
       </div>
-      {isAdding && <AddClientDialog onClose={() => setAdding(false)} />}
     </>
   );
 }

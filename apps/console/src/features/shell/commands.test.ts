@@ -33,6 +33,7 @@ test("every command leads to a page, and every action to a dialog", () => {
     const { pathname, searchParams } = new URL(href, "http://localhost");
     if (pathname !== "/account") expect(locate(pathname), href).toBeDefined();
     const name = searchParams.get("action");
-    if (name !== null) expect(new RegExp(`(useAction\\(|<SetUpRow\\s+name=)"${name}"`).test(source), href).toBe(true);
+    if (name !== null)
+      expect(new RegExp(`(useAction\\(|\\saction=|<SetUpRow\\s+name=)"${name}"`).test(source), href).toBe(true);
   }
 });

@@ -1,8 +1,9 @@
 "use client";
 /** The question before an action that needs no form. Its caller shows the outcome. */
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { Button, type ButtonProps } from "../button";
 import { Dialog } from "../dialog";
+import { DialogButton } from "./dialog-host";
 
 interface Question {
   readonly question: string;
@@ -40,16 +41,6 @@ export function ConfirmButton({
   onConfirm,
   ...button
 }: Question & Omit<ButtonProps, "onClick">) {
-  // A live update must not change the question while it is being answered.
-  const [asked, setAsked] = useState<Question | null>(null);
-  return (
-    <>
-      <Button
-        {...button}
-        aria-haspopup="dialog"
-        onClick={() => setAsked({ question, consequence, action, onConfirm })}
-      />
-      {asked && <ConfirmDialog {...asked} onClose={() => setAsked(null)} />}
-    </>
-  );
+  const asked = { question, consequence, action, onConfirm };
+  return <DialogButton {...button} dialog={(close) => <ConfirmDialog {...asked} onClose={close} />} />;
 }
