@@ -20,7 +20,7 @@ export function PayloadViewer({ item, reason }: { item: QuarantineItem; reason: 
   const mayUnmask = usePermission("payload.unmask");
   const payload = useMutation(useTRPC().quarantine.payload.mutationOptions());
   const show = (unmask: boolean) => {
-    if (unmask) reason.require((text) => payload.mutate({ requestId, reason: text, unmask }));
+    if (unmask || !mayReadMasked) reason.require((text) => payload.mutate({ requestId, reason: text, unmask }));
     else payload.mutate({ requestId });
   };
   return (
@@ -31,13 +31,12 @@ export function PayloadViewer({ item, reason }: { item: QuarantineItem; reason: 
       )}
       {mayUnmask && payload.data === undefined && (
         <p className="flex flex-wrap items-center gap-x-3 gap-y-1">
-          <Button aria-keyshortcuts={keys.payload} disabled={payload.isPending} onClick={() => show(!mayReadMasked)}>
+          <Button aria-keyshortcuts={keys.payload} disabled={payload.isPending} onClick={() => show(false)}>
             Show payload <Key name={keys.payload} />
           </Button>
           <span className="text-ink-faint text-xs">
-            {mayReadMasked
-              ? "Confidential fields stay masked."
-              : "Recorded in the audit log, with this review's reason."}
+            Sensitive and confidential fields stay masked.
+            {!mayReadMasked && " The audit log records this review's reason."}
           </span>
         </p>
       )}
