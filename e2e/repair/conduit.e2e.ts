@@ -104,8 +104,12 @@ const repaired = check(
 /** The values of all objects whose names begin like this, from the replicas and without any index. */
 async function scan<Value>(prefix: string): Promise<Value[]> {
   const objects = await cluster.api.state.list.query({ prefix, limit: 500 });
+  return valuesOf(objects.map(({ object }) => object));
+}
+
+async function valuesOf<Value>(objects: Iterable<string>): Promise<Value[]> {
   const values: Value[] = [];
-  for (const { object } of objects) {
+  for (const object of objects) {
     const [{ number, c1 }]: Json = (await cluster.api.state.show.query({ object, limit: 1 })).versions;
     const shown = await cluster.api.state.value.mutate({ object, number, c1, unmask: true, reason: "a test" });
     values.push(JSON.parse(shown.text));
@@ -135,6 +139,10 @@ check("indexes, counts and unique values equal a full scan", [repaired], async (
       { tag },
       articles.filter(({ tagList }) => tagList.includes(tag)),
     );
-  expect((await scan("$unique/article.slug/")).sort()).toEqual(articles.map(({ id }) => id).sort());
+  const { versions } = await cluster.api.state.versions.query({ limit: 500 });
+  const slugs = new Set(
+    versions.map(({ object }) => object).filter((name) => name.startsWith("$unique/article.slug/")),
+  );
+  expect((await valuesOf(slugs)).sort()).toEqual(articles.map(({ id }) => id).sort());
   return `${articles.length} articles, ${favorites.length} favorites`;
 });

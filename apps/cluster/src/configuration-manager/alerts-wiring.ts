@@ -13,9 +13,7 @@ import type { Candidate } from "./replication/failover/term.ts";
 import type { BaseParts } from "./links/base-parts.ts";
 import { findingOf, refusalFinding } from "./overview/resources/databases.ts";
 import { type ConsoleAddress, consoleAddressOf } from "./alerts/senders/console-address.ts";
-import { tryOr } from "../adapters/try-or.ts";
 import { Pseudonyms } from "./api/pseudonyms.ts";
-import type { ApplicationVersions } from "./application/versions/application-versions.ts";
 import type { DatabaseGuard } from "./storage/database-guard.ts";
 import { secretOf } from "./storage/secret-settings.ts";
 import type { Incidents } from "./incidents/records/incidents.ts";
@@ -46,14 +44,8 @@ export async function subscriberAccounts(people: Pick<People, "list">, tokens: P
 }
 
 /** Their key follows from the alerts' key, which all managers and backups have, and which a rotation replaces. */
-export function pseudonymsOf({
-  server,
-  applications,
-}: BaseParts<"server"> & { readonly applications: ApplicationVersions }) {
-  // The bundle of a retired version may have been deleted.
-  const contracts = () => applications.deployed.flatMap((hash) => tryOr(() => [applications.contractOf(hash)], []));
-  return new Pseudonyms(secretOf(join(server.layout.secrets, "webhook-key")), contracts);
-}
+export const pseudonymsOf = ({ server }: BaseParts<"server">): Pseudonyms =>
+  new Pseudonyms(secretOf(join(server.layout.secrets, "webhook-key")));
 
 interface Parts extends BaseParts<"server" | "cluster" | "database" | "membership" | "registry" | "feed"> {
   readonly incidents: Incidents;

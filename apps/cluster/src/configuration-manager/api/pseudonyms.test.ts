@@ -1,4 +1,3 @@
-import type { ContractJson } from "@redoubt/application";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { AdministrationError, type AuditRecord } from "./actor.ts";
@@ -8,11 +7,7 @@ import { change, router } from "./trpc.ts";
 const hex = (digits: number): string => "0123456789abcdef".repeat(4).slice(0, digits);
 const NAME = `$unique/user.phone/${hex(40)}`;
 
-const pseudonymsFor = (type: object, secret = "a secret") =>
-  new Pseudonyms(secret, () => [
-    { objects: { user: { type: "user", confidential: [], ...type } } } as unknown as ContractJson,
-  ]);
-const pseudonyms = pseudonymsFor({ sensitive: ["phone"], unique: [["phone"]] });
+const pseudonyms = new Pseudonyms("a secret");
 
 test.each([
   `${NAME} is taken`,
@@ -25,19 +20,13 @@ test.each([
 ])("%j is concealed with the key, and revealed again", (value) => {
   const concealed = pseudonyms.conceal(value);
   expect(JSON.stringify(concealed)).not.toContain(hex(16));
-  expect(concealed).not.toEqual(pseudonymsFor({ sensitive: ["phone"] }, "another secret").conceal(value));
+  expect(concealed).not.toEqual(new Pseudonyms("another secret").conceal(value));
   expect(pseudonyms.reveal(concealed)).toEqual(value);
 });
 
 test("other hashes and values stay as they are", () => {
   const value = { requestId: hex(64), key: hex(64), object: `user/${hex(40)}`, c1: "", at: new Date(0) };
   expect(pseudonyms.conceal(value)).toEqual(value);
-});
-
-test("only an application with sensitive fields, or with confidential ones in an indexed type, gets pseudonyms", () => {
-  const confidential = [{ field: "phone" }];
-  expect(pseudonymsFor({ confidential }).conceal(NAME)).toBe(NAME);
-  expect(pseudonymsFor({ confidential, unique: [["phone"]] }).conceal(NAME)).not.toBe(NAME);
 });
 
 test("a procedure gets the hash, and neither its error nor the audit log gives that away", async () => {

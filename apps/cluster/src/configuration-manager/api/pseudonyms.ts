@@ -5,7 +5,6 @@
  * encrypted where they leave the manager, and decrypted where they come back. Equal hashes get equal pseudonyms.
  */
 import { createHmac, hkdfSync } from "node:crypto";
-import { type ContractJson, hasSensitiveFields, maskedFieldsOf, type ObjectContract } from "@redoubt/application";
 
 /** Each has two groups: what the hash is of, and the hash. */
 const IN_TEXT = [
@@ -48,10 +47,8 @@ function translated(value: unknown, cipher: Cipher, depth = 0): unknown {
   return Object.fromEntries(entries);
 }
 
-/** The names of its index objects may be hashes of masked values. */
-const hasMaskedIndexes = (type: ObjectContract): boolean =>
-  maskedFieldsOf(type).length > 0 &&
-  [type.indexes, type.unique, type.partialUnique].some((each) => Object.keys(each ?? {}).length > 0);
+/** Objects with these prefixes must not be listed: the order of their names would give the hashes away bit by bit. */
+export const UNLISTED: readonly string[] = ["$count/", "$unique/"];
 
 export interface Translation {
   /** A copy with pseudonyms in place of hashes. */
@@ -63,18 +60,9 @@ export const VERBATIM: Translation = { conceal: (value) => value, reveal: (value
 
 export class Pseudonyms implements Translation {
   readonly #key: Buffer;
-  readonly #contracts: () => readonly ContractJson[];
 
-  /** @param contracts of all deployed versions */
-  constructor(secret: string, contracts: () => readonly ContractJson[]) {
+  constructor(secret: string) {
     this.#key = Buffer.from(hkdfSync("sha256", secret, "", "redoubt/pseudonyms", 32));
-    this.#contracts = contracts;
-  }
-
-  /** Objects with these prefixes must not be listed: the order of their names would give the hashes away bit by bit. */
-  get unlisted(): string[] {
-    const types = this.#contracts().flatMap(({ objects }) => Object.values(objects).filter(hasMaskedIndexes));
-    return types.flatMap(({ type }) => [`$count/${type}.`, `$unique/${type}.`]);
   }
 
   conceal<Value>(value: Value): Value {
@@ -86,7 +74,6 @@ export class Pseudonyms implements Translation {
   }
 
   #translate<Value>(value: Value, rounds: readonly number[]): Value {
-    if (!this.#contracts().some(hasSensitiveFields) && this.unlisted.length === 0) return value;
     const known = new Map<string, string>();
     return translated(value, (kind, hash) => {
       const result = known.get(kind + hash) ?? this.#feistel(kind, hash, rounds);

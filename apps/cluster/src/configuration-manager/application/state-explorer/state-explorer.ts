@@ -3,7 +3,7 @@ import { type ContractJson, correlationOf } from "@redoubt/application";
 import { objectClusterOf, replicationDegree, weakQuorum } from "@redoubt/protocol";
 import { createHasher } from "../../../runtime/hasher.ts";
 import { AdministrationError } from "../../api/actor.ts";
-import type { Pseudonyms } from "../../api/pseudonyms.ts";
+import { UNLISTED } from "../../api/pseudonyms.ts";
 import type { StorageMarks } from "../../overview/health/storage-marks.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { ObjectHeadEntry, PlacementAnswer, StoredObjectVersions } from "../../links/state-link.ts";
@@ -22,7 +22,6 @@ const LAST_NAME = "z".repeat(16);
 interface ExplorerParts extends BaseParts<"database" | "registry" | "state"> {
   readonly contract: ContractJson;
   readonly marks: StorageMarks;
-  readonly pseudonyms: Pick<Pseudonyms, "unlisted">;
 }
 
 export class StateExplorer {
@@ -37,9 +36,8 @@ export class StateExplorer {
   /** Sorted by name, starting after `after`. */
   async list(request: { prefix: string; limit: number; after?: string | undefined }): Promise<StateObjectSummary[]> {
     const { prefix, limit } = request;
-    const { state, pseudonyms } = this.#parts;
-    const { unlisted } = pseudonyms;
-    const unlistedOf = (name: string): string | undefined => unlisted.find((each) => name.startsWith(each));
+    const { state } = this.#parts;
+    const unlistedOf = (name: string): string | undefined => UNLISTED.find((each) => name.startsWith(each));
     if (unlistedOf(prefix)) return [];
     const listed: StateObjectSummary[] = [];
     const skipped = new Set<string>();
