@@ -44,8 +44,8 @@ export const digestInput = (hasher: Hasher, input: string): Digest => digestText
 export const digestReply = (hasher: Hasher, reply: string): Digest => digestText(hasher, "reply", reply);
 
 /**
- * Request id = SHA-256(client id ‖ key ‖ operation ‖ input digest), every text with its length in front, so that no client can
- * make an id of another's: the same key with another operation or body is a different request (ADR 0013).
+ * Plain request id = SHA-256(client id ‖ key ‖ operation ‖ input digest), every text with its length in front, so that no client
+ * can make an id of another's: the same key with another operation or body is a different request (ADR 0013).
  */
 export function computeRequestId(
   hasher: Hasher,
@@ -57,6 +57,10 @@ export function computeRequestId(
   const writer = new ByteWriter().text("request").text(client).text(key).text(operation).digest(inputDigest);
   return hashWritten(hasher, writer) as string as RequestId;
 }
+
+/** The ID of a request whose sender chose the idempotency key. Nobody without the cluster's key can compute it. */
+export const keyedRequestId = (deriveKey: (text: string) => string | undefined, plainId: RequestId) =>
+  deriveKey(`request ${plainId}`) as RequestId | undefined;
 
 /** Tickets that were made or decoded together share their terms, which are then hashed once. */
 const digestedTerms = new WeakMap<

@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { StoredData } from "@redoubt/application";
 import { tryOr } from "../adapters/try-or.ts";
+import { keyDeriver, readUserKeys } from "../traffic-regulator/end-users/user-keys.ts";
 import type { Staff } from "./access/staff/staff.ts";
 import { AdministrationError } from "./api/actor.ts";
 import type { Version } from "./application/repairs/planning/reexecution.ts";
@@ -71,6 +72,7 @@ export function repairsOf(manager: Parts): Repairs {
         return upgrader.violation(contract, type, stored).finally(() => upgrader.close());
       },
       versionOf: (hash) => tryOr(() => load(hash), undefined),
+      deriveKey: keyDeriver(() => readUserKeys(manager.server.layout.userKey)),
     },
     checkServers() {
       const older = TRUSTED.flatMap((component) => registry.of(component)).find(

@@ -44,7 +44,7 @@ import {
   statusOf,
 } from "./lifecycle/index.ts";
 import { searchLog } from "./log-search.ts";
-import { type MalformedEntry, reportEvent } from "./logs/index.ts";
+import { earlierIdOf, type MalformedEntry, reportEvent } from "./logs/index.ts";
 import { answerTo } from "./questions.ts";
 import { effectsOf, planReview, type ReviewPlan, rerunKeyOf } from "./review-plan.ts";
 import type { RegulatorState } from "./state.ts";
@@ -217,7 +217,7 @@ function rerun(regulator: RegulatorState, entry: MalformedEntry, requestId: Requ
     seed: dependencies.makeKey() as typeof inputDigest,
   } as const;
   const pending = makePending(regulator, record, access, "rerun");
-  pending.state = logs.seen.mayHave(requestId) ? "checking" : "waiting";
+  pending.state = logs.seen.mayHave(requestId) || earlierIdOf(regulator, record) ? "checking" : "waiting";
   startRequest(regulator, pending);
 }
 

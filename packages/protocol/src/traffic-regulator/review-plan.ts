@@ -19,7 +19,7 @@ import {
   type ReviewEffects,
   type SenderEffect,
 } from "@redoubt/shared";
-import { computeRequestId, digestText } from "../digests.ts";
+import { digestText } from "../digests.ts";
 import {
   type Block,
   blockFor,
@@ -33,7 +33,7 @@ import {
   type Unblock,
 } from "./attribution/index.ts";
 import { findAccess } from "./leases/index.ts";
-import type { HeldEntry, MalformedEntry } from "./logs/index.ts";
+import { type HeldEntry, type MalformedEntry, requestIdOf } from "./logs/index.ts";
 import type { RegulatorState } from "./state.ts";
 
 /** No client can choose such a key: keys are visible ASCII. */
@@ -138,22 +138,23 @@ function planRelease(regulator: RegulatorState, plan: ReviewPlan, rerun: boolean
     else if (rerun) planRerun(regulator, plan, entry);
 }
 
-/** Operators do not see the sender's key, so they cannot test guesses of the input against the ID of a rerun. */
 export const rerunKeyOf = ({ hasher }: RegulatorState["dependencies"], { requestId, key }: MalformedEntry): string =>
   RERUN_KEY_PREFIX + digestText(hasher, "rerun", `${requestId} ${key}`);
 
 /** The new request's ID derives from the old one's, so it takes effect at most once even if the command is repeated. */
-function planRerun({ dependencies, logs, application }: RegulatorState, plan: ReviewPlan, entry: MalformedEntry): void {
+function planRerun(regulator: RegulatorState, plan: ReviewPlan, entry: MalformedEntry): void {
+  const { dependencies, logs, application } = regulator;
   const { requestId, clientId, operation, inputText, inputDigest } = entry;
   // A held request that is being rejected is not rerun: the masters may not have closed its ID yet.
   if (logs.held.get(requestId) || isDrill(entry)) return;
   // A reviewer cannot authorise a repair.
   if (operation === REPAIR_OPERATION) return;
-  const idOf = (key: string): RequestId => computeRequestId(dependencies.hasher, clientId, key, operation, inputDigest);
+  const idOf = (key: string): RequestId | undefined =>
+    requestIdOf(regulator, { clientId, key, operation, inputDigest });
   const runsAs = idOf(rerunKeyOf(dependencies, entry));
   // Release 0.3.0 derived the key from the request's ID alone.
-  const hasRun = [runsAs, idOf(RERUN_KEY_PREFIX + requestId)].some((id) => logs.which(id) !== undefined);
-  if (hasRun || "problem" in findAccess(application, operation, inputText, clientId)) return;
+  const hasRun = [runsAs, idOf(RERUN_KEY_PREFIX + requestId)].some((id) => id && logs.which(id));
+  if (!runsAs || hasRun || "problem" in findAccess(application, operation, inputText, clientId)) return;
   plan.runs.push({ entry, runsAs });
 }
 

@@ -73,6 +73,8 @@ export class Stage {
   /** The masters answer `requestEpoch` and `claimPrimary` at once. */
   mastersAnswer = true;
   random: () => number = () => 0.5;
+  /** Takes effect at the next restart. */
+  deriveKey: ((text: string) => string | undefined) | undefined = (text) => digestText(hasher, "derived", text);
   /** The node agents' cumulative CPU readings of each process; undefined if they do not answer. */
   processor: ProcessorScript | undefined = idling;
   #queued: (() => void)[] = [];
@@ -101,7 +103,7 @@ export class Stage {
         random: () => this.random(),
         verifySignature: (publicKey, digest, signature) => signature === `${publicKey} signed ${digest}`,
         makeKey: () => digestText(hasher, "key", String(this.#keys++)),
-        deriveKey: (text) => digestText(hasher, "derived", text),
+        ...(this.deriveKey && { deriveKey: this.deriveKey }),
       },
       this.#configuration,
     );

@@ -334,8 +334,11 @@ export interface TrafficRegulatorDependencies {
   verifySignature(publicKey: string, digest: Digest, signature: string): boolean;
   /** 32 fresh random bytes, 64 hexadecimal digits. */
   makeKey(): string;
-  /** A keyed hash of the same form, whose key outlasts restores and rotations. Without one, all seeds are random. */
-  deriveKey?(text: string): string | undefined;
+  /**
+   * A keyed hash of the same form, whose key outlasts restores and rotations. Without one, all seeds are random
+   * and all request IDs plain. It returns undefined while the key cannot be read.
+   */
+  readonly deriveKey?: (text: string) => string | undefined;
   /** Without it, screening rules are reported as unsupported. */
   readonly compileExpression?: CompileExpression;
 }

@@ -124,7 +124,7 @@ export function followUserKeys(file: string): () => UserKeys {
 export const keyedDigest = (key: Buffer, ...texts: readonly string[]): Buffer =>
   createHmac("sha256", key).update(JSON.stringify(texts)).digest();
 
-/** Derives the seeds of requests from a key that is never rotated. It returns undefined until the file can be read. */
+/** Derives the IDs and seeds of requests from a key that is never rotated. It returns undefined until the file can be read. */
 export function keyDeriver(read: () => UserKeys): (text: string) => string | undefined {
   let key: Buffer | undefined;
   return (text) => {

@@ -3,7 +3,7 @@
  * dispatched.
  */
 import { DRILL_PRINCIPAL, isEndUser, REPAIR_OPERATION, type RequestId } from "@redoubt/shared";
-import { computeRequestId, digestInput } from "../../digests.ts";
+import { digestInput } from "../../digests.ts";
 import { normaliseAddress } from "../addresses.ts";
 import {
   answerWithheld,
@@ -31,7 +31,7 @@ import {
   schedule,
   startRequest,
 } from "../lifecycle/index.ts";
-import { note, noteById, type PendingRequest } from "../logs/index.ts";
+import { earlierIdOf, note, noteById, type PendingRequest, plainIdOf, requestIdOf } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest } from "../request-types.ts";
 import type { AdmittedRecord, Hold } from "../types.ts";
@@ -77,11 +77,24 @@ const BY_CONTRACT: ReadonlySet<string> = new Set(["input", "operation", "role"])
  * deployment must not undo an admission.
  */
 function isAnsweredBefore(regulator: AdmissionContext, request: AdmitRequest, { counted, clientId }: Refusal): boolean {
-  const { exchange, key, operation, inputText, inputProblem } = request;
+  const { exchange, key, inputProblem } = request;
   if (clientId === undefined || key === undefined || inputProblem || !BY_CONTRACT.has(counted)) return false;
-  const { hasher } = regulator.dependencies;
-  const requestId = computeRequestId(hasher, clientId, key, operation, digestInput(hasher, inputText));
-  return answerKnown(regulator, exchange, requestId);
+  const identity = identify(regulator, request, clientId);
+  return identity !== undefined && answerKnown(regulator, exchange, identity.requestId);
+}
+
+interface Identity extends Pick<AdmittedRecord, "key" | "inputDigest" | "requestId"> {
+  readonly plainId: RequestId;
+}
+
+function identify(regulator: AdmissionContext, request: AdmitRequest, clientId: string): Identity | undefined {
+  const { hasher, makeKey } = regulator.dependencies;
+  const { operation, key = `made-${makeKey()}` } = request;
+  const inputDigest = digestInput(hasher, request.inputText);
+  const call = { clientId, key, operation, inputDigest };
+  const plainId = plainIdOf(regulator, call);
+  const requestId = request.key === undefined ? plainId : requestIdOf(regulator, call, plainId);
+  return requestId && { key, inputDigest, requestId, plainId };
 }
 
 function admitScreened(
@@ -90,26 +103,21 @@ function admitScreened(
   { client, address }: { readonly client: Client; readonly address: string },
   awaited: Turn | undefined,
 ): void {
-  const { hasher, makeKey } = regulator.dependencies;
-  const { exchange, operation, inputText } = request;
-  const key = request.key ?? `made-${makeKey()}`;
-  const inputDigest = digestInput(hasher, inputText);
-  const requestId = computeRequestId(hasher, client.id, key, operation, inputDigest);
-  if (answerKnown(regulator, exchange, requestId)) return;
+  const { exchange } = request;
+  const identity = identify(regulator, request, client.id);
+  if (identity && answerKnown(regulator, exchange, identity.requestId)) return;
   const turn = awaited ?? takeTurn(regulator, request, client.id, address);
   // Others may have used up a rate while this request was queued.
   if (!turn || (awaited && refuseOverRate(regulator, turn))) return;
-  if (admitsStep(regulator, key, request)) admitNew(regulator, turn, client, { key, inputDigest, requestId });
+  if (identity && admitsStep(regulator, identity.key, request)) admitNew(regulator, turn, client, identity);
   else respond(regulator, exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
 }
-
-type Identity = Pick<AdmittedRecord, "key" | "inputDigest" | "requestId">;
 
 function admitNew(regulator: AdmissionContext, turn: Turn, client: Client, identity: Identity): void {
   const { dependencies, logs } = regulator;
   const { request, address } = turn;
   const { exchange, operation, inputText } = request;
-  const { key, inputDigest, requestId } = identity;
+  const { key, inputDigest, requestId, plainId } = identity;
   const application = admittingVersion(regulator, request) ?? regulator.application;
   const use = request.key === undefined ? undefined : logs.evictedKeys.useOf({ clientId: client.id, key, requestId });
   if (use === "other-request" || isKeyReused(logs.idOfKey(client.id, key), requestId)) {
@@ -117,7 +125,7 @@ function admitNew(regulator: AdmissionContext, turn: Turn, client: Client, ident
     return;
   }
   const isFirstUse = use === "unused" && !application.isReadOnly(operation);
-  const derived = isFirstUse ? dependencies.deriveKey?.(`seed ${logs.seeds.name} ${requestId}`) : undefined;
+  const derived = isFirstUse ? dependencies.deriveKey?.(`seed ${logs.seeds.name} ${plainId}`) : undefined;
   const record: AdmittedRecord = {
     kind: "admitted",
     requestId,
@@ -179,7 +187,8 @@ function admitNew(regulator: AdmissionContext, turn: Turn, client: Client, ident
   pending.malformedAs = exact?.action === "test-under-this-version" ? exact.signature.requestId : undefined;
   pending.isCopyOfAttack = isCopy;
   // A client-chosen key may have been used by a request that is older than the logs.
-  pending.state = request.key !== undefined && logs.seen.mayHave(requestId) ? "checking" : "waiting";
+  const mayBeRetry = logs.seen.mayHave(requestId) || earlierIdOf(regulator, record, plainId) !== undefined;
+  pending.state = request.key !== undefined && mayBeRetry ? "checking" : "waiting";
   start(regulator, pending, turn);
 }
 
@@ -338,12 +347,12 @@ function logInvalid(
  * request blocks its sender, who could otherwise never learn that it is held.
  */
 export function answerHeld(regulator: AdmissionContext, request: AdmitRequest): boolean {
-  const { logs, dependencies } = regulator;
-  const { exchange, key, operation, inputText, inputProblem } = request;
+  const { logs } = regulator;
+  const { exchange, key, inputProblem } = request;
   const client = regulator.admission.clients.find(request);
   if (!client || key === undefined || inputProblem || !logs.held.isOwner(client.id)) return false;
-  const { hasher } = dependencies;
-  const entry = logs.held.get(computeRequestId(hasher, client.id, key, operation, digestInput(hasher, inputText)));
+  const identity = identify(regulator, request, client.id);
+  const entry = identity && logs.held.get(identity.requestId);
   if (!entry) return false;
   regulator.traffic.count("held");
   respond(regulator, exchange, heldResponse(entry));

@@ -45,6 +45,7 @@ export function makePending(
   return {
     record,
     requestId: record.requestId,
+    isPlainIdUnused: false,
     internal,
     readOnly,
     isForReadBatch: readOnly,

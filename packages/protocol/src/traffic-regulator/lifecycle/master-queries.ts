@@ -1,6 +1,6 @@
 /** Asks the state masters for the outcome of a request, or to close its ID. `outcomes.ts` handles their answers. */
 import { isUsable, sendToMasters } from "../leases/index.ts";
-import type { PendingRequest } from "../logs/index.ts";
+import { earlierIdOf, type PendingRequest } from "../logs/index.ts";
 import type { LifecycleContext } from "./state.ts";
 import { retryAfter } from "./timeouts/timers.ts";
 
@@ -12,7 +12,8 @@ export function askOutcome(regulator: LifecycleContext, request: PendingRequest)
   const settled = request.clusters.every((cluster) =>
     isUsable(regulator, regulator.leases.placement.domainOf(cluster)),
   );
-  if (settled) regulator.lifecycle.outcomeQuestions.add(request.requestId);
+  const earlierId = request.isPlainIdUnused ? undefined : earlierIdOf(regulator, request.record);
+  if (settled) regulator.lifecycle.outcomeQuestions.add(earlierId ?? request.requestId);
   retryAfter(regulator, request, OUTCOME_REPEAT_MS);
 }
 

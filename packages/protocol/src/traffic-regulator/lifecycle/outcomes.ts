@@ -4,10 +4,11 @@
  */
 import type { Horizon, OutcomesMessage, RequestId, RequestOutcome } from "@redoubt/shared";
 import { clearSuspicion } from "../attribution/index.ts";
-import type { PendingRequest } from "../logs/index.ts";
+import { keyedIdOf, type PendingRequest } from "../logs/index.ts";
 import { advance } from "./advance.ts";
 import { endedByMasters } from "./holding.ts";
 import { isPastWindow, readmit } from "./intake.ts";
+import { askOutcome } from "./master-queries.ts";
 import { applyVerified } from "./release/answers.ts";
 import type { LifecycleContext } from "./state.ts";
 
@@ -24,13 +25,23 @@ export function applyOutcome(
 export function onOutcomes(regulator: LifecycleContext, { outcomes, horizon }: OutcomesMessage): void {
   for (const { requestId, outcome } of outcomes) {
     const request = pendingAfter(regulator, requestId, outcome.kind);
-    if (!request) continue;
-    if (isExpired(regulator, request, outcome)) expire(regulator, request);
+    if (!request) onPlainIdOutcome(regulator, requestId, outcome.kind);
+    else if (isExpired(regulator, request, outcome)) expire(regulator, request);
     else if (outcome.kind === "verified") applyOutcome(regulator, request, outcome);
     else if (outcome.kind === "closed") closedByMasters(regulator, requestId);
     else if (request.state === "checking" && horizon && isBeforeHorizon(request, horizon)) expire(regulator, request);
     else advance(regulator, request, "unknown");
   }
+}
+
+/** A retry of a request that ended under its plain ID gets 410. Otherwise the masters are asked about its own ID. */
+function onPlainIdOutcome(regulator: LifecycleContext, plainId: RequestId, outcome: RequestOutcome["kind"]): void {
+  const requestId = keyedIdOf(regulator, plainId);
+  const request = requestId && regulator.logs.pending(requestId);
+  if (request?.state !== "checking" || request.isPlainIdUnused) return;
+  request.isPlainIdUnused = outcome === "unknown";
+  if (request.isPlainIdUnused) askOutcome(regulator, request);
+  else expire(regulator, request);
 }
 
 /** Readmits a held request if the masters verified it, and rejects it if they closed it. */

@@ -22,6 +22,7 @@ export type {
   RequestState,
   Vote,
 } from "./request.ts";
+export { earlierIdOf, keyedIdOf, plainIdOf, requestIdOf } from "./request-ids.ts";
 export { RequestLogs } from "./request-logs.ts";
 export { generationAt } from "./seed-generation.ts";
 export { countFailure, note, noteAnswered, noteById, reportEvent } from "./state.ts";

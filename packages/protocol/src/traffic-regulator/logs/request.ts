@@ -207,6 +207,8 @@ export interface PendingRequest {
   /** Replaced only when another version takes over the request. */
   record: AdmittedRecord;
   readonly requestId: RequestId;
+  /** The masters know no outcome under its plain ID (`request-ids.ts`). */
+  isPlainIdUnused: boolean;
   /** Set for the regulator's own requests: genesis, or a rerun requested by an administrator. */
   readonly internal: "genesis" | "rerun" | undefined;
   readonly readOnly: boolean;

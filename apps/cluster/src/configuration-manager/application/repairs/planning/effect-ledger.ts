@@ -1,6 +1,6 @@
 /** Compares the effects that the recorded history has emitted with those that the repaired history emits. */
 import { OUTBOX_TYPE, type OutboxEntry, PAYLOAD_TYPE, RESULT_TYPE } from "@redoubt/application";
-import { computeRequestId, digestInput, digestText } from "@redoubt/protocol";
+import { computeRequestId, digestInput, digestText, keyedRequestId } from "@redoubt/protocol";
 import { canonicalJson, isAbsent, isoTime, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import { createHasher } from "../../../../runtime/hasher.ts";
 import { scheduledKey } from "../../../effects/deliver.ts";
@@ -99,6 +99,9 @@ export const payloadsOf = ({ writes }: HistoryChange): string[] =>
     .filter(({ object, before, after }) => object.startsWith(ENTRY_PREFIX) && !isAbsent(before) && !isAbsent(after))
     .map(({ object }) => `${PAYLOAD_TYPE}/${object.slice(ENTRY_PREFIX.length)}`);
 
+/** The keyed hash from which regulators derive request IDs. */
+export type DeriveKey = (text: string) => string | undefined;
+
 type Origin = Pick<TrackedEffect, "requestId" | "position">;
 
 export class EffectLedger {
@@ -177,13 +180,15 @@ export class EffectLedger {
    * The effect that has scheduled this request, if the repaired history does not emit it, or only for a later time. Its key
    * is used up, so in the second case it is wanted under another.
    */
-  revert({ principal, requestId, operation, input, now }: HistoryChange): TrackedEffect | undefined {
+  revert(change: HistoryChange, deriveKey: DeriveKey): TrackedEffect | undefined {
+    const { principal, requestId, operation, input, now } = change;
     if (principal !== SCHEDULER_PRINCIPAL) return undefined;
     for (const effect of this.#effects.values()) {
       const { emitted, wanted } = effect;
       if (emitted?.payload !== `{"payload":${input}}` || !(differs(effect) || isWantedAfter(effect, now))) continue;
       const key = scheduledKey(entryOf(emitted));
-      if (computeRequestId(hasher, principal, key, operation, digestInput(hasher, input)) !== requestId) continue;
+      const plainId = computeRequestId(hasher, principal, key, operation, digestInput(hasher, input));
+      if (requestId !== plainId && requestId !== keyedRequestId(deriveKey, plainId)) continue;
       if (wanted && !differs(effect)) {
         const id = newId(`${effect.id} later`);
         this.#track(id, effect.name, effect, null, withId(wanted, id));

@@ -40,6 +40,7 @@ function partsFor(starts: readonly number[], violation?: { object: string; name:
   const ports = {
     valuesAt: async () => stored,
     versionOf: () => version,
+    deriveKey: () => undefined,
     violation: async () => violation,
     replay: unused,
     upgrade: unused,

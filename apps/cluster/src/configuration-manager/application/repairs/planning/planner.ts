@@ -25,7 +25,7 @@ import {
 import { AdministrationError } from "../../../api/actor.ts";
 import type { ChangeFacts, HistoryChange, HistoryCursor, HistoryPage } from "../../history/stream-types.ts";
 import type { AffectedRequest } from "../types.ts";
-import { EffectLedger, payloadsOf, type TrackedEffect } from "./effect-ledger.ts";
+import { type DeriveKey, EffectLedger, payloadsOf, type TrackedEffect } from "./effect-ledger.ts";
 import { type Upgrade, upgradedForIndexes } from "./old-schemas.ts";
 import { compareReplies, statusOf } from "./outcomes.ts";
 import { ownWrites, Reexecutor, type Replay, type Version } from "./reexecution.ts";
@@ -81,6 +81,7 @@ export interface PlannerPorts {
   ) => Promise<{ readonly object: string; readonly name: string } | undefined>;
   /** Undefined if its bundle has been deleted. */
   readonly versionOf: (hash: string) => Version | undefined;
+  readonly deriveKey: DeriveKey;
 }
 
 export type PlanStart = Omit<Plan, "examined" | "overlay" | "requests" | "effects" | "trail">;
@@ -119,6 +120,7 @@ export class Planner {
   readonly #mayRun: "all" | ReadonlySet<string>;
   readonly #requests: AffectedRequest[];
   readonly #versionOf: PlannerPorts["versionOf"];
+  readonly #deriveKey: DeriveKey;
   readonly #chosen: Version;
   readonly #reexecutor: Reexecutor;
   readonly #trail: Trail;
@@ -126,13 +128,14 @@ export class Planner {
   #serving = "";
   #lacksIndexes = false;
 
-  constructor(plan: Plan, { valuesAt, replay, upgrade, violation, versionOf }: PlannerPorts) {
+  constructor(plan: Plan, { valuesAt, replay, upgrade, violation, versionOf, deriveKey }: PlannerPorts) {
     const { version, removed, earlier, redone = [], kept = [], redoneOn = {}, mayRun = [] } = plan;
     const chosen = versionOf(version);
     if (!chosen)
       throw new AdministrationError("refused", "The plan's application version is gone. Plan the repair again.");
     this.#chosen = chosen;
     this.#versionOf = versionOf;
+    this.#deriveKey = deriveKey;
     this.#start = { version, removed, earlier, redone, kept, redoneOn, mayRun };
     this.upgrade = upgrade;
     this.violation = violation;
@@ -186,7 +189,7 @@ export class Planner {
 
   async #takeRequest(change: HistoryChange): Promise<void> {
     if (change.applicationVersion !== this.#serving) await this.#enterVersion(change);
-    const effect = this.effects.revert(change);
+    const effect = this.effects.revert(change, this.#deriveKey);
     const isTouched = ({ object }: { readonly object: string }): boolean => this.state.overlay.has(object);
     if (effect || this.#removed.has(change.requestId)) {
       const selected = change.principal === SCHEDULER_PRINCIPAL ? REMOVED_FOR_GOOD : "selected";

@@ -9,7 +9,7 @@ import {
   StoredData,
   storedOutput,
 } from "@redoubt/application";
-import { composeReply, computeRequestId, digestInput } from "@redoubt/protocol";
+import { composeReply, computeRequestId, digestInput, keyedRequestId } from "@redoubt/protocol";
 import {
   canonicalJson,
   type Digest,
@@ -96,7 +96,8 @@ export class MemoryCluster {
     const record = recordOf(facts, output, this.read);
     if (!record) return undefined;
     const slot = this.changes.length + 1;
-    const requestId = computeRequestId(hasher, principal, key, operation, digestInput(hasher, input));
+    const plainId = computeRequestId(hasher, principal, key, operation, digestInput(hasher, input));
+    const requestId = keyedRequestId(sha256, plainId) ?? plainId;
     const where = { position: cursorOf(slot, 0), cursor: cursorOf(slot + 1, 0), at: slot, epoch: 1 };
     this.changes.push({ ...record, ...where, requestId, attempt: 1, executionServer: "execution-server-1" });
     for (const { object, after } of record.writes) this.#state.set(object, after);
@@ -152,6 +153,7 @@ export class MemoryCluster {
     upgrade: () => Promise.reject(new Error("the market has one schema")),
     violation: () => Promise.reject(new Error("the market has no invariants")),
     versionOf: () => VERSION,
+    deriveKey: sha256,
     async replay({ operation, inputText: input, principal, past }) {
       if (!past) throw new Error("a repair gives a state");
       const given = new Map(past.state.map(({ object, bytes }) => [object, bytes]));
