@@ -4,7 +4,7 @@
  * exchanges the same as messages, one at a time.
  */
 import { resolve } from "node:path";
-import { withoutSecondCheck } from "@redoubt/application";
+import { requiredEdits, withoutSecondCheck } from "@redoubt/application";
 import { bundleApplication } from "./applications/bundle-application.ts";
 import { keepSteps } from "./applications/kept-steps.ts";
 import { InvalidBundle, packBundle } from "./applications/packed-bundle.ts";
@@ -26,7 +26,7 @@ async function answer({ folder, out, version, pack }: Request): Promise<object> 
   try {
     if (!pack) return made;
     const content = (await packBundle(directory)).toString("base64");
-    return { ...made, unchecked: withoutSecondCheck(contract), content };
+    return { ...made, edits: requiredEdits(contract), unchecked: withoutSecondCheck(contract), content };
   } catch (error) {
     if (!(error instanceof InvalidBundle)) throw error;
     return { ok: false, problems: [{ where: "bundle", field: "", message: error.message }] };

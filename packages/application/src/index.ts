@@ -22,13 +22,15 @@ export type { ChangeOf, ChangeView } from "./change/types.ts";
 export * from "./contract/access.ts";
 export * from "./contract/compatibility.ts";
 export * from "./contract/compile-contract.ts";
+export { type Consent, consentTo, problemLine } from "./contract/consent.ts";
 export * from "./contract/contract-json.ts";
 export * from "./contract/define-contract.ts";
 export * from "./contract/http-contract.ts";
 export { inputProblems, sealedInputProblems } from "./contract/input-problems.ts";
 export { nearestName } from "./contract/nearest.ts";
-export { lostProtections } from "./contract/protections.ts";
+export { lostProtections, openings } from "./contract/protections.ts";
 export * from "./contract/refusal-problem.ts";
+export { requiredEdits } from "./contract/required-edits.ts";
 export {
   addedOptionalFields,
   declaredFields,

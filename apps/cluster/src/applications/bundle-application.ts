@@ -8,7 +8,7 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, realpath, rename, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { ContractJson, ContractProblem } from "@redoubt/application";
+import { type ContractJson, type ContractProblem, problemLine } from "@redoubt/application";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
 import { openBundle } from "./bundle-access.ts";
@@ -23,8 +23,7 @@ import { withCacheReader, withLoader } from "./worker-loader.ts";
 export type BundleProblems = readonly ContractProblem[];
 
 /** The problems as lines for a terminal. */
-export const bundleProblemText = (problems: BundleProblems): string =>
-  problems.map(({ where, field, message }) => `${where}${field ? `, ${field}` : ""}: ${message}`).join("\n");
+export const bundleProblemText = (problems: BundleProblems): string => problems.map(problemLine).join("\n");
 
 const SOURCE_FILES = ["contract.ts", "acceptance.ts"] as const;
 

@@ -20,6 +20,7 @@ import {
 } from "../adapters/certificates/certificate-authority.ts";
 import { generateEvidenceKeyPair } from "../adapters/certificates/index.ts";
 import { publicMembershipKeys } from "../adapters/certificates/staged-secrets.ts";
+import { requiredEdits } from "@redoubt/application";
 import { bundleApplication, bundleProblemText } from "../applications/bundle-application.ts";
 import { RefusedError, UsageError } from "../runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -99,8 +100,9 @@ function refuseLostRecord(data: string): void {
 async function bundle({ application, defaultApplication, data }: LaunchOptions): Promise<string> {
   const folder = application ?? defaultApplication;
   const bundled = await bundleApplication(folder, dataLayout(data).applications);
-  if (bundled.ok) return bundled.value.hash;
-  throw new UsageError(`--app: ${folder} is refused:\n${bundleProblemText(bundled.error)}`);
+  const problems = bundled.ok ? requiredEdits(bundled.value.contract) : bundled.error;
+  if (bundled.ok && problems.length === 0) return bundled.value.hash;
+  throw new UsageError(`--app: ${folder} is refused:\n${bundleProblemText(problems)}`);
 }
 
 async function newCluster(given: LaunchOptions): Promise<ClusterFile> {

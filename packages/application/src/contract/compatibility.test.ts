@@ -158,7 +158,20 @@ test.each<[z.ZodType, z.ZodType, string]>([
     { ...withDeposit({ output: older }), version: 1 },
     withDeposit({ output: newer }),
   );
-  expect(problems).toEqual([{ where: "operation deposit", field: "output", message }]);
+  expect(problems).toMatchObject([{ where: "operation deposit", field: "output", message }]);
+});
+
+test.each<[string | undefined, ContractJson]>([
+  ["input:deposit", withDeposit({ input: amount(z.int().min(10).max(1_000)) })],
+  ["output:deposit", withDeposit({ output: z.strictObject({}) })],
+  ["allow:deposit", withDeposit({ allow: ["teller"] })],
+  ["route:deposit", withDeposit({ route: { method: "POST", path: "/paid" } })],
+  ["operation:deposit", { ...compiled(), operations: {} }],
+  [undefined, withDeposit({ home: "account/{customer}" })],
+  [undefined, withAccount({ schema: account.extend({ balance: z.int() }) })],
+])("what only breaks clients can be accepted, and what endangers data cannot: %s", (accept, after) => {
+  const { problems } = compareContracts(before, after);
+  expect(problems.map((problem) => ("accept" in problem ? problem.accept : undefined))).toEqual([accept]);
 });
 
 test("a built-in operation that changed with the release does not stop a deployment", () => {

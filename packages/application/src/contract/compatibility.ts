@@ -12,15 +12,16 @@ import { isOutboxType } from "../effects/outbox.ts";
 import { compareConflicts } from "../invariants/on-conflict.ts";
 import { compareUsers, withoutAccounts } from "../users/compare-users.ts";
 import type { ContractProblem } from "./compile-contract.ts";
+import { type Consent, consentTo } from "./consent.ts";
 import type { ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
 import { compareHttp, compareRoutes } from "./http-compatibility.ts";
-import { lostProtections } from "./protections.ts";
+import { lostProtections, openings } from "./protections.ts";
 import { addedOptionalFields, withoutAddedFields } from "./schema/optional-fields.ts";
 import { fieldsLost, isSameSchema, narrowings, readableBy, replyProblems } from "./schema/schema-inclusion.ts";
 
 export interface ContractComparison {
-  /** Empty: the new version may be deployed. */
-  readonly problems: readonly ContractProblem[];
+  /** Empty: the new version may be deployed. Those that open a policy or only break clients can be accepted. */
+  readonly problems: readonly (ContractProblem | Consent)[];
   /** Warnings that do not block the deployment. */
   readonly notes: readonly ContractProblem[];
   /** Can the old version read what the new one wrote? */
@@ -39,8 +40,9 @@ export function compareContracts(
   after: ContractJson,
   { isInUse = () => true }: ComparisonOptions = {},
 ): ContractComparison {
-  const problems: ContractProblem[] = [];
+  const problems: ContractProblem[] = openings(before, after);
   const notes = lostProtections(before, after);
+  const consent: Report = (where, field, message) => problems.push(consentTo({ where, field, message }));
   const problem: Report = (where, field, message) => problems.push({ where, field, message });
   const note: Report = (where, field, message) => notes.push({ where, field, message });
   if (before.name !== after.name)
@@ -53,11 +55,12 @@ export function compareContracts(
     // Only Redoubt calls these, and each release can call those of earlier ones.
     if (isOutboxOperation(operation.name) || operation.name === REHASH_OPERATION) continue;
     if (next) {
-      compareOperation(operation, next, where, problem, note);
+      compareOperation(operation, next, where, consent, note);
+      compareRoutes(operation, next, where, { problem, consent, note });
       if (!isAllLinked(after, next))
         compareHome(withoutAccounts(before, operation), withoutAccounts(after, next), where, problem, note);
     } else if (isInUse(operation.name))
-      problem(where, "", "was removed, but clients have called it within the last day");
+      consent(where, "", "was removed, but clients have called it within the last day");
     else note(where, "", "was removed; no client has called it within the last day");
   }
   for (const object of Object.values(before.objects)) {
@@ -81,17 +84,16 @@ function compareOperation(
   before: OperationContract,
   after: OperationContract,
   where: string,
-  problem: Report,
+  consent: Report,
   note: Report,
 ): void {
-  for (const { path, message } of narrowings(before.input, after.input)) problem(where, "input", at(path, message));
+  for (const { path, message } of narrowings(before.input, after.input)) consent(where, "input", at(path, message));
   // A reply may gain fields, but those that clients already read must stay compatible.
   for (const { path, message } of replyProblems(before.output, after.output))
-    problem(where, "output", at(path, message));
+    consent(where, "output", at(path, message));
   const closed =
     after.allow.length > 0 && (before.allow.length === 0 || before.allow.some((role) => !after.allow.includes(role)));
-  if (closed) problem(where, "allow", "some clients that may call it now would be refused");
-  compareRoutes(before, after, where, problem, note);
+  if (closed) consent(where, "allow", "some clients that may call it now would be refused");
   if (before.readOnly !== after.readOnly)
     note(where, "readOnly", `it is ${after.readOnly ? "now" : "no longer"} read-only`);
 }

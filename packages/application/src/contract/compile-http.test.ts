@@ -112,7 +112,7 @@ describe("a new version", () => {
     [routed("PUT", "/notes/{id}", { status: 204 }), "status must stay 200: clients check it"],
     [routed("PUT", "/notes/{id}", { query: ["tags"] }), '"tags" moves from the body to the query string'],
   ])("may not break a route (%#)", (next, message) =>
-    expect(compare({ edit: next }).problems).toEqual([{ where: "operation edit", field: "route", message }]),
+    expect(compare({ edit: next }).problems).toMatchObject([{ where: "operation edit", field: "route", message }]),
   );
 
   test("may add routes; lost origins and shadowed paths are noted", () => {

@@ -16,8 +16,7 @@ export function compareRoutes(
   before: OperationContract,
   after: OperationContract,
   where: string,
-  problem: Report,
-  note: Report,
+  { problem, consent, note }: Readonly<Record<"problem" | "consent" | "note", Report>>,
 ): void {
   const filled = publicUrlFields(after.input);
   for (const field of publicUrlFields(before.input))
@@ -25,23 +24,24 @@ export function compareRoutes(
   const { route } = before;
   if (!route) return;
   if (route.method !== after.route?.method || route.path !== after.route.path) {
-    problem(where, "route", `${route.method} ${route.path} is missing`);
+    consent(where, "route", `${route.method} ${route.path} is missing`);
     return;
   }
   const status = route.status ?? 200;
-  if (status !== (after.route.status ?? 200)) problem(where, "route", `status must stay ${status}: clients check it`);
-  if (route.body !== after.route.body) problem(where, "route", "the body would be read into other fields");
-  compareCsv(before, after, (message) => problem(where, "route", message));
-  if (route.verify?.secret !== after.route.verify?.secret || route.verify?.scheme !== after.route.verify?.scheme)
+  if (status !== (after.route.status ?? 200)) consent(where, "route", `status must stay ${status}: clients check it`);
+  if (route.body !== after.route.body) consent(where, "route", "the body would be read into other fields");
+  compareCsv(before, after, (message) => consent(where, "route", message));
+  if (!route.verify && after.route.verify) consent(where, "route", "requests without a signature would be refused");
+  else if (route.verify?.secret !== after.route.verify?.secret || route.verify?.scheme !== after.route.verify?.scheme)
     problem(where, "route", "the scheme and secret of verify cannot change; add an operation with another route");
   else if ((route.verify?.identifyBy ?? "body") !== (after.route.verify?.identifyBy ?? "body"))
     note(where, "route", "verify.identifyBy changed; an earlier event runs again if it is redelivered");
   const old = routeFields(route, before.input);
   const next = routeFields(after.route, after.input);
   for (const field of old.query)
-    if (next.body.includes(field)) problem(where, "route", `"${field}" is no longer read from the query string`);
+    if (next.body.includes(field)) consent(where, "route", `"${field}" is no longer read from the query string`);
   for (const field of old.body)
-    if (next.query.includes(field)) problem(where, "route", `"${field}" moves from the body to the query string`);
+    if (next.query.includes(field)) consent(where, "route", `"${field}" moves from the body to the query string`);
   for (const [name, refusal] of Object.entries(before.refusals)) {
     const other = Object.hasOwn(after.refusals, name) ? after.refusals[name] : undefined;
     if (other && (other.status !== refusal.status || !jsonEqual(other.body ?? null, refusal.body ?? null)))

@@ -10,7 +10,7 @@ import { compareContracts } from "./compatibility.ts";
 import { compileContract } from "./compile-contract.ts";
 import type { ContractJson } from "./contract-json.ts";
 import type { ContractDefinition, ObjectDefinition, OperationDefinition } from "./define-contract.ts";
-import { lostProtections } from "./protections.ts";
+import { lostProtections, openings } from "./protections.ts";
 
 const fields = {
   room: z.string().max(20),
@@ -94,14 +94,7 @@ const messagesOf = (from: ContractJson, to: ContractJson) => lostProtections(fro
 test.each<[string, Changes]>([
   ['the invariant "short" is no longer checked', { tests: { $invariants: {} } }],
   ['the invariant "hours" is no longer checked', { tests: { $across: {} } }],
-  ["its policy is no longer checked", { tests: { $policies: {} } }],
-  ["its policy only reports violations", { tests: { $policies: { booking: { ...policy, mode: "report" } } } }],
-  ["its policy lets everybody change", { tests: { $policies: { booking: { ...policy, change: true } } } }],
   ["its policy no longer denies every delete", { tests: { $policies: { booking: { ...policy, delete: isUser } } } }],
-  [
-    "booking/{id} is internal, so no policy checks who reads it",
-    { cancel: { access: [{ ...own, orRefuse: "missing", internal: true }] } },
-  ],
   ['"room" is no longer immutable', { booking: { immutable: [] } }],
   ['the transitions of "status" are no longer checked', { booking: { transitions: {} } }],
   ['"status" may also begin with any value', { booking: { transitions: { status: { next } } } }],
@@ -153,6 +146,24 @@ test.each<[string, Changes]>([
 ])("another definition of the %s is named in both directions", (rule, changes) => {
   const named = [`the ${rule} has another definition, which may allow more`];
   expect([messagesOf(strict, bundled(changes)), messagesOf(bundled(changes), strict)]).toEqual([named, named]);
+});
+
+const withPolicy = (booking: unknown): Changes => ({ tests: { $policies: { booking } } });
+
+test.each<[string, string, Changes]>([
+  ["policy:booking", "its policy is no longer checked", { tests: { $policies: {} } }],
+  ["policy:booking", "its policy only reports violations", withPolicy({ ...policy, mode: "report" })],
+  ["policy:booking", "its policy lets everybody change", withPolicy({ ...policy, change: true })],
+  ["policy:booking", "its policy lets everybody create, change, delete", withPolicy("open")],
+  [
+    "access:cancel",
+    "booking/{id} is internal, so no policy checks who reads it",
+    { cancel: { access: [{ ...own, orRefuse: "missing", internal: true }] } },
+  ],
+])("opening a policy needs the consent %s, and closing it needs none: %s", (accept, message, changes) => {
+  const weaker = bundled(changes);
+  expect(compareContracts(strict, { ...weaker, version: 2 }).problems).toMatchObject([{ accept, message }]);
+  expect(openings(weaker, strict)).toEqual([]);
 });
 
 test("a webhook without verify and a test with fewer checks are named", () => {

@@ -1,6 +1,7 @@
 /**
  * The protections that a change of version gives up, in either direction. Each kind is one row of a table: the field of the
- * contract that declares it, and a function that describes what `from` has and `to` lacks.
+ * contract that declares it, and a function that describes what `from` has and `to` lacks. An opening takes a policy out of
+ * force, and needs consent. The others are warnings.
  */
 import { jsonEqual } from "../acceptance/json-values.ts";
 import { literalsOf } from "../data/compare-data.ts";
@@ -12,6 +13,7 @@ import type { Transitions } from "../invariants/types.ts";
 import { POLICY_ACTIONS } from "../policies/types.ts";
 import { guardOf } from "../preconditions/compile-preconditions.ts";
 import type { ContractProblem } from "./compile-contract.ts";
+import { type Consent, consentTo } from "./consent.ts";
 import type {
   ContractJson,
   JsonSchema,
@@ -26,6 +28,15 @@ import { narrowings } from "./schema/schema-inclusion.ts";
 type Kinds<Part> = Readonly<Record<string, (from: Part, to: Part) => string[]>>;
 type Named<Value> = Readonly<Record<string, Value>>;
 type TestedOperation = OperationContract & { readonly strength: OperationStrength | undefined };
+
+const OPENINGS_OF_TYPE: Kinds<ObjectContract> = { policy: openedPolicy };
+
+const OPENINGS_OF_OPERATION: Kinds<OperationContract> = {
+  access: (from, to) =>
+    without(checkedReads(from), checkedReads(to))
+      .filter((object) => to.access.some((entry) => entry.object === object))
+      .map((object) => `${object} is internal, so no policy checks who reads it`),
+};
 
 const OF_CONTRACT: Kinds<ContractJson> = {
   $across: (from, to) => lostRules("invariant", from.acrossDigests, to.acrossDigests),
@@ -75,9 +86,6 @@ const OF_OPERATION: Kinds<TestedOperation> = {
   },
   access: (from, to) => [
     ...without(requiredResults(from), requiredResults(to)).map((name) => `orRefuse no longer requires "${name}"`),
-    ...without(checkedReads(from), checkedReads(to))
-      .filter((object) => to.access.some((entry) => entry.object === object))
-      .map((object) => `${object} is internal, so no policy checks who reads it`),
     ...without(writtenTypes(to), writtenTypes(from)).map((type) => `it may also write ${type} objects`),
   ],
   acceptance: ({ strength: from }, { strength: to }) =>
@@ -109,6 +117,13 @@ export function lostProtections(from: ContractJson, to: ContractJson): ContractP
     ...lostInEach(OF_OPERATION, "operation", testedOperations(from), testedOperations(to)),
   ];
 }
+
+/** Both contracts are as they were bundled. */
+export const openings = (from: ContractJson, to: ContractJson): Consent[] =>
+  [
+    ...lostInEach(OPENINGS_OF_TYPE, "object", from.objects, to.objects),
+    ...lostInEach(OPENINGS_OF_OPERATION, "operation", from.operations, to.operations),
+  ].map(consentTo);
 
 const lostIn = <Part>(kinds: Kinds<Part>, where: string, from: Part, to: Part): ContractProblem[] =>
   Object.entries(kinds).flatMap(([field, lost]) => lost(from, to).map((message) => ({ where, field, message })));
@@ -151,25 +166,30 @@ const rangesOf = (type: ObjectContract): Named<unknown> =>
 const uniquesOf = (type: ObjectContract): Named<string> =>
   Object.fromEntries(uniqueEntriesOf(type).map((entry) => [entry.name, uniqueDefinition(entry)]));
 
+function openedPolicy({ policy: from }: ObjectContract, { policy: to }: ObjectContract): string[] {
+  const limited = POLICY_ACTIONS.filter((action) => from && from.rules[action] !== "all");
+  if (limited.length === 0) return [];
+  if (!to) return ["its policy is no longer checked"];
+  const opened = limited.filter((action) => to.rules[action] === "all");
+  return [
+    ...(from?.mode === "enforce" && to.mode === "report" ? ["its policy only reports violations"] : []),
+    ...(opened.length > 0 ? [`its policy lets everybody ${opened.join(", ")}`] : []),
+  ];
+}
+
 /** What has no rule is denied, so a new rule allows more. */
 function weakerPolicy({ policy: from, lookups = {} }: ObjectContract, other: ObjectContract): string[] {
   const { policy: to } = other;
-  if (!from) return [];
-  if (!to) return ["its policy is no longer checked"];
+  if (!from || !to) return [];
   const rules = POLICY_ACTIONS.flatMap((action) => {
     const [own, next] = [from.rules[action], to.rules[action]];
-    if (next === undefined || own === next || own === "all") return [];
-    if (next === "all") return `its policy lets everybody ${action}`;
+    if (next === undefined || own === next || own === "all" || next === "all") return [];
     return own === undefined ? `its policy no longer denies every ${action}` : lostRule("policy rule", action, true);
   });
   const moved = Object.entries(lookups).filter(
     ([name, template]) => (at(other.lookups, name) ?? template) !== template,
   );
-  return [
-    ...(from.mode === "enforce" && to.mode === "report" ? ["its policy only reports violations"] : []),
-    ...rules,
-    ...moved.map(([name]) => lostRule("policy's lookup", name, true)),
-  ];
+  return [...rules, ...moved.map(([name]) => lostRule("policy's lookup", name, true))];
 }
 
 function newSteps(field: string, from: Transitions, to: Transitions | undefined): string[] {

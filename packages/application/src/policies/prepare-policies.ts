@@ -8,12 +8,15 @@ import { digestOf } from "../invariants/predicates.ts";
 import { POLICY_ACTIONS, type Policies, type Policy, type PolicyContract } from "./types.ts";
 
 export const POLICY_KEYS: readonly string[] = ["$policies", "$across"];
+const OPEN: Policy = { read: true, create: true, change: true, delete: true };
 const NAME = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
 
 /** `routines` is the default export of acceptance.ts. */
 export function policiesIn(routines: unknown): Policies | undefined {
   const [byType, across] = POLICY_KEYS.map((key) => ownValue(routines, key));
-  return (byType ?? across) ? ({ byType: byType ?? {}, across: across ?? {} } as Policies) : undefined;
+  if (!(byType ?? across)) return undefined;
+  const policies = Object.entries(byType ?? {}).map(([type, policy]) => [type, policy === "open" ? OPEN : policy]);
+  return { byType: Object.fromEntries(policies), across: across ?? {} } as Policies;
 }
 
 export function policyProblems({ objects }: ContractJson, policies: Policies | undefined): ContractProblem[] {
@@ -22,7 +25,8 @@ export function policyProblems({ objects }: ContractJson, policies: Policies | u
   for (const [type, policy] of Object.entries(policies?.byType ?? {})) {
     const report = (message: string) => problems.push({ where: `object ${type}`, field: "$policies", message });
     if (!isOwn(type)) report("the contract has no such object type");
-    if (typeof policy !== "object" || policy === null) report("expected rules, such as { read: true, create: … }");
+    if (typeof policy !== "object" || policy === null)
+      report('expected rules, such as { read: true, create: … }, or "open"');
     else for (const [key, value] of Object.entries(policy)) memberProblem(key, value, report);
   }
   for (const [name, check] of Object.entries(policies?.across ?? {})) {

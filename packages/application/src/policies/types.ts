@@ -65,9 +65,9 @@ export type PolicyViewOf<Contract extends ContractDefinition, Type extends Objec
 >;
 
 export interface HasPolicies<Contract extends ContractDefinition> {
-  /** By object type: who may read, create, change and delete its objects, whichever operation does it. */
+  /** By object type: who may read, create, change and delete its objects, whichever operation does it. `"open"`: everybody. */
   readonly $policies?: {
-    readonly [Type in ObjectType<Contract>]?: Policy<ValueOf<Contract, Type>, LookupsOf<Contract, Type>>;
+    readonly [Type in ObjectType<Contract>]?: Policy<ValueOf<Contract, Type>, LookupsOf<Contract, Type>> | "open";
   };
   /** By name: invariants across objects, such as `conserves()` and `counts()`, which every change must keep. */
   readonly $across?: Readonly<Record<string, Check<AcceptanceView<Contract>>>>;

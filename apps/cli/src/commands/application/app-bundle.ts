@@ -13,6 +13,8 @@ type Bundled<More = unknown> =
   | ({ readonly ok: true; readonly hash: string; readonly name: string; readonly version: number } & More)
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
+type Findings = { readonly edits: readonly Problem[]; readonly unchecked: Unchecked };
+
 const BUNDLER = resolve(INSTALLATION_ROOT, "apps", "cluster", "dist", "bundle-command.js");
 
 /** Bundles into a folder, with this version number instead of the contract's own. */
@@ -68,7 +70,7 @@ function runBundler<Answer>(folder: string, options: object): Promise<Answer> {
 }
 
 /** Bundles in a temporary folder, and returns the bundle in the form in which it is uploaded. */
-export async function pack(folder: string): Promise<Bundled<Upload & { readonly unchecked: Unchecked }>> {
+export async function pack(folder: string): Promise<Bundled<Upload & Findings>> {
   const out = mkdtempSync(join(tmpdir(), "redoubt-app-"));
   try {
     return await runBundler(folder, { out, pack: true });

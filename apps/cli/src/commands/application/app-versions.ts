@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { fullVersionHash } from "../../arguments/version-hash.ts";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -17,22 +17,33 @@ import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-op
 
 export const TRIAL_REQUESTS = 1_000;
 
-interface DeployOptions extends CommonOptions {
+interface ConsentOptions extends CommonOptions {
+  readonly accept?: string[];
+}
+
+interface DeployOptions extends ConsentOptions {
   readonly trial: number;
   readonly wait: boolean;
   readonly reason: string;
 }
 
-interface RollbackOptions extends CommonOptions {
+interface RollbackOptions extends ConsentOptions {
   readonly to?: string;
   readonly reason: string;
 }
+
+const acceptOption = (): Option =>
+  new Option(
+    "--accept <changes>",
+    "consent to changes that open a policy or break clients, as the refusal names them, such as policy:payslip,input:transfer",
+  ).argParser((text, earlier: string[] = []) => [...earlier, ...text.split(",").map((each) => each.trim())]);
 
 export function registerAppVersions(app: Command): void {
   withCommonOptions(
     app
       .command("check")
       .argument("<folder>", "folder with contract.ts, execution.ts and acceptance.ts")
+      .addOption(acceptOption())
       .description(
         "validate an application and check that it is compatible with the active version; exits with 1 if it cannot be deployed",
       ),
@@ -47,6 +58,7 @@ export function registerAppVersions(app: Command): void {
         wholeNumber(0),
         TRIAL_REQUESTS,
       )
+      .addOption(acceptOption())
       .option("--no-wait", "do not wait for new indexes to be built; app versions shows their progress")
       .option("--reason <text>", "reason to record in the audit log", "deployed from the command line")
       .description("deploy a new version without downtime; requests in flight finish on the version they started with"),
@@ -60,6 +72,7 @@ export function registerAppVersions(app: Command): void {
     app
       .command("rollback")
       .option("--to <hash>", "hash of the version to restore (default: the previous version)")
+      .addOption(acceptOption())
       .option("--reason <text>", "reason to record in the audit log", "rolled back from the command line")
       .description("roll back to an earlier version"),
   ).action(rollback);
@@ -68,12 +81,14 @@ export function registerAppVersions(app: Command): void {
 const hasCluster = (data: string): boolean =>
   currentConnection().url !== undefined || existsSync(join(resolve(data), "run", "endpoints.json"));
 
-async function check(folder: string, options: CommonOptions): Promise<void> {
+async function check(folder: string, options: ConsentOptions): Promise<void> {
   const outcome = await pack(folder);
   if (!outcome.ok)
     return refuse(options, { hash: null, version: null, comparedWith: null, problems: outcome.problems });
-  const { content, ...made } = outcome;
+  const { content, edits, ...made } = outcome;
   if (!hasCluster(options.data)) {
+    if (edits.length > 0)
+      refuse(options, { hash: made.hash, version: made.version, comparedWith: null, problems: edits });
     if (options.json) return printJson({ ...made, comparedWith: null, problems: [], notes: [], rollback: null });
     print(
       `version ${made.version} (${shortened(made.hash)}) is valid; no cluster is running, so compatibility was not checked`,
@@ -83,11 +98,12 @@ async function check(folder: string, options: CommonOptions): Promise<void> {
   }
   const result = await administer(options.data, async ({ applications }) => {
     await applications.upload.mutate({ hash: made.hash, content });
-    return applications.check.query({ hash: made.hash });
+    return applications.check.query({ hash: made.hash, accept: options.accept });
   });
   if (result.problems.length > 0) return refuse(options, result);
   if (options.json) return printJson({ ...result, unchecked: made.unchecked });
   print(`version ${result.version} (${shortened(result.hash)}) can replace ${shortened(result.comparedWith)}`);
+  for (const each of result.consents) print(`  accepted: ${lineOf(each)}`);
   for (const each of result.notes) print(`  note: ${lineOf(each)}`);
   print(`it ${result.rollback.possible ? "can" : "cannot"} be rolled back. ${result.rollback.sentence}`);
   for (const line of uncheckedLines(made.unchecked)) print(line);
@@ -105,8 +121,8 @@ async function deploy(folder: string, options: DeployOptions): Promise<void> {
   const deployed = await administer(options.data, async (administration) => {
     const { hash, content } = await packed(folder);
     await administration.applications.upload.mutate({ hash, content });
-    await printWarnings(administration, hash);
-    const request = { hash, trialRequests: options.trial, reason: options.reason };
+    await printWarnings(administration, { hash, accept: options.accept });
+    const request = { hash, accept: options.accept, trialRequests: options.trial, reason: options.reason };
     const deploying = administration.applications.deploy.mutate(request);
     const started = await whileFollowing(administration, ["deployment"], deploying);
     return options.wait ? untilActive(administration, started) : started;
@@ -118,9 +134,13 @@ async function deploy(folder: string, options: DeployOptions): Promise<void> {
   }
 }
 
-async function printWarnings(administration: Administration, hash: string): Promise<void> {
-  const { problems, notes, rollback } = await administration.applications.check.query({ hash });
+async function printWarnings(
+  administration: Administration,
+  proposal: { hash: string; accept: string[] | undefined },
+): Promise<void> {
+  const { problems, consents, notes, rollback } = await administration.applications.check.query(proposal);
   if (problems.length > 0) return;
+  for (const each of consents) note(`accepted: ${lineOf(each)}`);
   for (const each of notes) note(`note: ${lineOf(each)}`);
   if (rollback.sentence !== "") note(rollback.sentence);
 }
@@ -164,13 +184,12 @@ async function versions(options: CommonOptions): Promise<void> {
 async function rollback(options: RollbackOptions): Promise<void> {
   const restored = await administer(options.data, async (administration) => {
     const { applications } = administration;
-    const { to, reason } = options;
+    const { to, reason, accept } = options;
     const status = await applications.status.query();
     const target = to === undefined ? {} : { to: fullVersionHash(to, status.versions) };
     const { rollback: offer } = target.to ? await applications.status.query({ rollbackTo: target.to }) : status;
-    // A manager of an earlier release always describes the previous version.
-    if (offer?.possible && (target.to ?? offer.to) === offer.to) note(offer.sentence);
-    const returning = applications.rollback.mutate({ ...target, reason });
+    if (offer?.possible && offer.consents.every((each) => accept?.includes(each.accept))) note(offer.sentence);
+    const returning = applications.rollback.mutate({ ...target, reason, accept });
     return untilActive(administration, await whileFollowing(administration, ["deployment"], returning));
   });
   if (options.json) printJson(restored);

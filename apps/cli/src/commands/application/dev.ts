@@ -104,6 +104,7 @@ class Deployer {
     const { problems, comparedWith } = await applications.check.query({ hash: made.hash, breaking: true });
     // Another command has deployed or rolled back meanwhile.
     if (last && comparedWith !== last.hash) return this.deploy(administration);
+    if (problems.length > 0 && problems.every(({ isEdit }) => isEdit)) return refused(problems);
     if (problems.length > 0)
       return `${refused(problems)}\nto start again with empty data, stop this command and remove ${this.#data}`;
     const request = { hash: made.hash, trialRequests: TRIAL_REQUESTS, breaking: true, reason: "redoubt dev" };

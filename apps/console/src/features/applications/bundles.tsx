@@ -13,6 +13,7 @@ import { Badge, Status } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { CandidateButton } from "./candidate";
+import { acceptFlag } from "./comparison";
 
 export function Bundles({ bundles, candidate }: Pick<ApplicationsStatus, "bundles" | "candidate">) {
   const [checked, setChecked] = useState<string | null>(null);
@@ -62,14 +63,21 @@ function Check({ hash }: { hash: string }) {
         <Unavailable error={error} what="the comparison" />
       </div>
     );
+  const problems = data.problems.filter(({ accept }) => accept === undefined);
+  const [tone, verdict] =
+    problems.length > 0
+      ? (["bad", "Cannot be deployed"] as const)
+      : data.consents.length > 0
+        ? (["warn", "Needs your consent"] as const)
+        : (["good", "Compatible"] as const);
   const lines = [
-    ...data.problems.map((each) => ({ ...each, tone: "bad" as const })),
-    ...data.notes.map((each) => ({ ...each, tone: "warn" as const })),
+    ...problems.map((each) => ({ ...each, tone: "bad" as const })),
+    ...[...data.consents, ...data.notes].map((each) => ({ ...each, tone: "warn" as const })),
   ];
   return (
     <div className="mt-2 flex flex-col gap-1.5 border-line border-t pt-2">
-      <Status tone={data.problems.length === 0 ? "good" : "bad"} className="font-medium">
-        {data.problems.length === 0 ? "Compatible" : "Incompatible"}
+      <Status tone={tone} className="font-medium">
+        {verdict}
       </Status>
       {lines.map(({ where, field, message, tone }) => (
         <Status key={`${where} ${field} ${message}`} tone={tone} wrap>
@@ -82,9 +90,9 @@ function Check({ hash }: { hash: string }) {
       <Status tone={data.rollback.possible ? "good" : "warn"} wrap>
         {inert(data.rollback.sentence)}
       </Status>
-      {data.problems.length === 0 && (
+      {problems.length === 0 && (
         <div className="max-w-xl">
-          <CommandLine command={'npx redoubt app deploy FOLDER --reason "…"'} />
+          <CommandLine command={`npx redoubt app deploy FOLDER ${acceptFlag(data.consents)}--reason "…"`} />
         </div>
       )}
     </div>

@@ -49,3 +49,7 @@ export function namedObjectsText({
 
 /** The text to type to confirm a rollback; never a word typed out of habit. */
 export const confirmationOf = ({ name, version }: { name: string; version: number }): string => `${name} ${version}`;
+
+/** For a command line. It ends with a space unless it is empty. */
+export const acceptFlag = (consents: readonly { accept: string }[]): string =>
+  consents.length > 0 ? `--accept ${[...new Set(consents.map(({ accept }) => accept))].join(",")} ` : "";

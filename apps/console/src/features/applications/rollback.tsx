@@ -11,23 +11,24 @@ import { useTRPC } from "@/live/trpc";
 import type { ApplicationsStatus, ApplicationVersion } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
-import { TextField } from "@/ui/field";
+import { CheckField, TextField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
 import { FormDialog } from "../shell/form-dialog";
 import { ReasonField, useReason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
-import { confirmationOf, type Difference, differenceOf } from "./comparison";
+import { acceptFlag, confirmationOf, type Difference, differenceOf } from "./comparison";
 
 interface Offer {
   from: ApplicationVersion;
   to: ApplicationVersion;
   sentence: string;
+  consents: NonNullable<ApplicationsStatus["rollback"]>["consents"];
 }
 
 function offerOf({ versions, current, rollback }: ApplicationsStatus): Offer | null {
   const from = versions.find(({ hash }) => hash === current);
   const to = versions.find(({ hash }) => hash === rollback?.to);
-  return rollback === null || from === undefined || to === undefined ? null : { from, to, sentence: rollback.sentence };
+  return rollback === null || from === undefined || to === undefined ? null : { ...rollback, from, to };
 }
 
 export function Rollback({ status }: { status: ApplicationsStatus }) {
@@ -51,7 +52,10 @@ export function Rollback({ status }: { status: ApplicationsStatus }) {
   );
 }
 
-function RollbackDialog({ offer: { from, to, sentence }, onClose }: { offer: Offer; onClose: () => void }) {
+function RollbackDialog({ offer, onClose }: { offer: Offer; onClose: () => void }) {
+  const { from, to, sentence, consents } = offer;
+  const needed = [...new Set(consents.map(({ accept }) => accept))];
+  const [accepted, setAccepted] = useState<string[]>([]);
   const trpc = useTRPC();
   const [typed, setTyped] = useState("");
   const reason = useReason();
@@ -61,9 +65,10 @@ function RollbackDialog({ offer: { from, to, sentence }, onClose }: { offer: Off
   );
   const confirmation = confirmationOf(to);
   const isTyped = typed.trim() === confirmation;
+  const isReady = isTyped && needed.every((each) => accepted.includes(each));
   const send = () => {
     setAsked(true);
-    if (reason.isGiven() && isTyped) rollback.mutate({ to: to.hash, reason: reason.text });
+    if (reason.isGiven() && isReady) rollback.mutate({ to: to.hash, accept: accepted, reason: reason.text });
   };
   return (
     <FormDialog
@@ -71,13 +76,27 @@ function RollbackDialog({ offer: { from, to, sentence }, onClose }: { offer: Off
       description={inert(sentence)}
       action={rollback.isPending ? "Rolling back…" : `Roll back to version ${to.version}`}
       look="danger"
-      isReady={isTyped}
+      isReady={isReady}
       sending={rollback}
       onSend={send}
       onClose={onClose}
-      after={<CommandLine command={'npx redoubt app rollback --reason "…"'} />}
+      after={<CommandLine command={`npx redoubt app rollback ${acceptFlag(consents)}--reason "…"`} />}
     >
       <Consequences from={from} to={to} difference={differenceOf(from, to)} />
+      {needed.map((name) => {
+        const changes = consents.filter(({ accept }) => accept === name);
+        return (
+          <CheckField
+            key={name}
+            label={`I accept this change to ${inert(changes[0]?.where ?? name)}`}
+            hint={inert(changes.map(({ message }) => message).join("; "))}
+            checked={accepted.includes(name)}
+            onChange={({ target }) =>
+              setAccepted(target.checked ? [...accepted, name] : accepted.filter((each) => each !== name))
+            }
+          />
+        );
+      })}
       <ReasonField reason={reason} />
       <TextField
         label={`Type ${confirmation} to confirm`}

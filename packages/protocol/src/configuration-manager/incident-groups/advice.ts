@@ -247,6 +247,11 @@ export const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "If the provider sent them, correct the cause and have it send them again.",
     path: "/effects",
   },
+  "edits-required": {
+    did: "The version keeps serving as it is.",
+    asks: "Make the edits, and deploy the application again.",
+    path: "/applications",
+  },
   "index-build-failed": {
     did: "The previous version keeps serving.",
     asks: "Review the failed build.",

@@ -55,6 +55,7 @@ const KINDS: Readonly<Record<AlertTopic, readonly string[]>> = {
   ],
   application: [
     "acceptance-test-suspect",
+    "edits-required",
     "effects-undelivered",
     "index-build-failed",
     "invariant-violated",

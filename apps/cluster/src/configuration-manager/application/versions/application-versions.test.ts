@@ -92,6 +92,6 @@ test("a version is deployed once, and can be rolled back in one step", async () 
 
 test("a bundle that is missing on this node or was never deployed is refused", async () => {
   const unknown = "0".repeat(64);
-  await expect(versions.check(unknown)).rejects.toThrow(`no intact bundle ${unknown}`);
+  await expect(versions.check({ hash: unknown })).rejects.toThrow(`no intact bundle ${unknown}`);
   await expect(versions.rollBack(unknown, actor)).rejects.toThrow("this version was never deployed");
 });

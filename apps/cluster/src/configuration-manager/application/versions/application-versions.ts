@@ -25,9 +25,9 @@ import { type ApplicationStatusMessage, describeBreakers, describeContract, othe
 import { type IndexBuildParts, IndexBuilds } from "./index-builds.ts";
 import { deploymentOf, loadedBy, notLoadedOn, POLL_MS, requireFeatureSupport, untilLoaded } from "./loading.ts";
 import type { StoredObjects } from "./stored-schemas.ts";
-import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, IndexBuild } from "./types.ts";
+import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, IndexBuild, Proposal } from "./types.ts";
 import { storeUpload } from "./uploads.ts";
-import { candidateProblems, incompatible, notActivated, VersionChecks } from "./version-check.ts";
+import { candidateProblems, incompatible, notActivated, unaccepted, VersionChecks } from "./version-check.ts";
 import { publishedVersions, type RecordedVersion, type VersionState, versionStateSchema } from "./version-state.ts";
 
 const SETTING = "applications";
@@ -185,21 +185,19 @@ export class ApplicationVersions {
     return storeUpload(this.#parts.folder, hash, content);
   }
 
-  /** @param breaking in development, allows changes that would break clients */
-  async check(hash: string, breaking = false): Promise<ApplicationCheck> {
+  async check({ hash, breaking = false, accept = [] }: Proposal): Promise<ApplicationCheck> {
     return this.#checks.deployment(hash, this.current, {
+      accept,
       isInUse: (operation) => Date.now() - (this.#status?.lastUsed[operation] ?? 0) < IN_USE_MS,
       hasNoClients: breaking && this.#parts.cluster.development,
     });
   }
 
   /** Requests are admitted under this bundle when it resolves, unless its state is `building`. */
-  async deploy(
-    { hash, trialRequests, breaking }: { hash: string; trialRequests: number; breaking?: boolean | undefined },
-    actor: Actor,
-  ): Promise<ApplicationVersion> {
-    const { problems, comparedWith } = await this.check(hash, breaking);
-    if (problems.length > 0) throw incompatible("The contract is incompatible", problems);
+  async deploy(proposal: Proposal & { trialRequests: number }, actor: Actor): Promise<ApplicationVersion> {
+    const { hash, trialRequests } = proposal;
+    const { problems, comparedWith } = await this.check(proposal);
+    if (problems.length > 0) throw incompatible("The deployment is refused", problems);
     return this.#choose({ hash, from: comparedWith }, { replaces: comparedWith, trialRequests }, actor, "deployed");
   }
 
@@ -228,7 +226,7 @@ export class ApplicationVersions {
   async loadCandidate(hash: string, actor: Actor): Promise<ApplicationCheck> {
     if (this.#state.versions.some((version) => version.hash === hash || version.source === hash))
       throw new AdministrationError("conflict", "This version has been deployed, so it is loaded already.", "hash");
-    const [check, takeover] = [await this.check(hash), this.#checks.takeover(hash)];
+    const [check, takeover] = [await this.check({ hash }), this.#checks.takeover(hash)];
     const fatal = candidateProblems(check, takeover);
     if (fatal.length > 0) throw incompatible("The contract does not fit the stored objects", fatal);
     await this.#setCandidate(await this.#bundles.serving(takeover), actor);
@@ -265,7 +263,7 @@ export class ApplicationVersions {
   }
 
   /** Switches to the previous or the named version in one step. Resolves as {@link deploy} does. */
-  async rollBack(to: string | undefined, actor: Actor): Promise<ApplicationVersion> {
+  async rollBack(to: string | undefined, actor: Actor, accept: readonly string[] = []): Promise<ApplicationVersion> {
     const { choice, versions } = this.#state;
     const target = to ?? choice.replaces;
     if (target === undefined) throw new AdministrationError("refused", "There is no previous version to roll back to.");
@@ -273,8 +271,10 @@ export class ApplicationVersions {
       throw new AdministrationError("not-found", "to: this version was never deployed; deploy it.", "to");
     if (this.#bundles.sourceOf(target).hash === this.#bundles.sourceOf(choice.current).hash)
       throw new AdministrationError("conflict", "This version is already serving.", "to");
-    const { possible, sentence } = await this.#checks.rollback(target, choice.current);
+    const { possible, sentence, consents } = await this.#checks.rollback(target, choice.current);
     if (!possible) throw new AdministrationError("refused", sentence, "to");
+    const missing = unaccepted(consents, accept);
+    if (missing.length > 0) throw incompatible("The rollback needs your consent", missing, "accept");
     return this.#choose({ hash: target, from: choice.current }, { trialRequests: 0 }, actor, "rolled-back");
   }
 

@@ -21,6 +21,11 @@ const uploadInput = z.object({
 });
 /** Allows changes to operations that would break clients. Only a cluster in development mode heeds it. */
 const breakingInput = z.boolean().optional();
+/** The changes to which the caller consents, as the check or the rollback's preview names them. */
+const acceptInput = z
+  .array(z.string().max(200, "expected at most 200 characters"))
+  .max(1_000, "expected at most 1 000 changes")
+  .optional();
 const deployInput = z.object({
   hash: hashInput,
   /** The length of the canary period, in requests (docs/internals/protocol.md §6). */
@@ -30,11 +35,13 @@ const deployInput = z.object({
     .max(1_000_000, "expected at most 1 000 000")
     .default(TRIAL_REQUESTS_DEFAULT),
   breaking: breakingInput,
+  accept: acceptInput,
   reason: reasonInput,
 });
 const rollbackInput = z.object({
   /** The rollback target; defaults to the previous version. */
   to: hashInput.optional(),
+  accept: acceptInput,
   reason: reasonInput,
 });
 
@@ -48,6 +55,9 @@ const rebuildInput = z.object({
   reason: reasonInput,
 });
 
+const accepting = (action: string, accept: readonly string[] = []): string | undefined =>
+  accept.length > 0 ? `${action}, accepting ${accept.join(", ")}`.slice(0, 500) : undefined;
+
 export const applicationProcedures = (applications: ApplicationVersions) => ({
   status: read("metadata.read")
     .input(z.object({ rollbackTo: hashInput.optional() }).optional())
@@ -58,11 +68,13 @@ export const applicationProcedures = (applications: ApplicationVersions) => ({
     summary: `Upload the application bundle ${hash.slice(0, 12)}`,
   })).mutation(({ input }) => applications.upload(input.hash, input.content)),
   check: read("metadata.read")
-    .input(z.object({ hash: hashInput, breaking: breakingInput }))
-    .query(({ input }) => applications.check(input.hash, input.breaking)),
-  deploy: change("application.deploy", deployInput, ({ hash, reason }) => ({ subject: hash, reason })).mutation(
-    ({ ctx, input }) => applications.deploy(input, ctx.actor),
-  ),
+    .input(z.object({ hash: hashInput, breaking: breakingInput, accept: acceptInput }))
+    .query(({ input }) => applications.check(input)),
+  deploy: change("application.deploy", deployInput, ({ hash, reason, accept }) => ({
+    subject: hash,
+    reason,
+    summary: accepting(`Deploy application version ${hash.slice(0, 12)}`, accept),
+  })).mutation(({ ctx, input }) => applications.deploy(input, ctx.actor)),
   rebuild: change("application.deploy", rebuildInput, ({ indexes, reason }) => {
     const subject = indexes
       .map(({ type, stored }) => `${type}.${stored}`)
@@ -73,7 +85,7 @@ export const applicationProcedures = (applications: ApplicationVersions) => ({
   /** Servers run the candidate's acceptance tests as trusted code, so loading one needs the permission to deploy. */
   loadCandidate: change(
     "application.deploy",
-    deployInput.omit({ trialRequests: true, breaking: true }),
+    deployInput.omit({ trialRequests: true, breaking: true, accept: true }),
     ({ hash, reason }) => ({
       subject: hash,
       reason,
@@ -91,8 +103,9 @@ export const applicationProcedures = (applications: ApplicationVersions) => ({
     reason,
     summary: "Cancel the deployment that is building indexes",
   })).mutation(({ ctx }) => applications.cancelBuild(ctx.actor)),
-  rollback: change("application.rollback", rollbackInput, ({ to, reason }) => ({
+  rollback: change("application.rollback", rollbackInput, ({ to, reason, accept }) => ({
     subject: to ?? "previous version",
+    summary: accepting(`Roll the application back to ${to?.slice(0, 12) ?? "the previous version"}`, accept),
     reason,
-  })).mutation(({ ctx, input }) => applications.rollBack(input.to, ctx.actor)),
+  })).mutation(({ ctx, input }) => applications.rollBack(input.to, ctx.actor, input.accept)),
 });

@@ -1,12 +1,16 @@
 /** Says whether a rollback is possible, what can still prevent it, and what it gives up. */
 import {
   type ChangedPart,
+  type Consent,
   compareContracts,
   type ContractJson,
+  consentTo,
   hasWork,
   isReserved,
   lostProtections,
+  openings,
   rangeIndexesOf,
+  requiredEdits,
 } from "@redoubt/application";
 import { type Takeover, titleOf } from "./bundle-store.ts";
 import type { Misreadings } from "./stored-schemas.ts";
@@ -50,7 +54,18 @@ export function offerRollback(hash: string, rollback: Rollback): RollbackOffer {
     version: to.version,
     possible,
     sentence: `${possible ? serving : "It cannot be rolled back."} ${sentence}`.trim(),
+    consents: rollbackConsents(from, to),
   };
+}
+
+/** A version that has served may return although it could not be deployed today, but not unnoticed. */
+function rollbackConsents(from: ContractJson, to: ContractJson): Consent[] {
+  const opened = openings(from, to);
+  const known = new Set(requiredEdits(from).map(({ where, field }) => `${where} ${field}`));
+  const edits = requiredEdits(to)
+    .filter(({ where, field }) => !known.has(`${where} ${field}`))
+    .map(consentTo);
+  return [...opened, ...edits.filter(({ accept }) => !opened.some((each) => each.accept === accept))];
 }
 
 /** The work on stored objects that comes first, and that they can fail. */
@@ -95,6 +110,8 @@ function strandedData(from: ContractJson, to: ContractJson): string[] {
 }
 
 function protectionsSentence(from: ContractJson, to: ContractJson): string {
-  const lost = lostProtections(from, to).map(({ where, message }) => `${where}: ${message}`);
+  const lost = [...openings(from, to), ...lostProtections(from, to)].map(
+    ({ where, message }) => `${where}: ${message}`,
+  );
   return lost.length > 0 ? `A rollback gives up protections of version ${from.version} (${lost.join("; ")}).` : "";
 }

@@ -1,6 +1,6 @@
 /** API types for application versions: the active version, acceptance test strength and circuit breaker state. */
 
-import type { Unchecked } from "@redoubt/application";
+import type { Consent, Unchecked } from "@redoubt/application";
 
 /** `loading`: its bundle is being distributed. `building`: it waits for its indexes. `retired`: neither current nor the rollback target. */
 export type ApplicationVersionState = "loading" | "building" | "current" | "previous" | "retired";
@@ -87,6 +87,8 @@ export interface RollbackOffer {
   possible: boolean;
   /** Tells the operator what the rollback does, or why it is not possible. */
   sentence: string;
+  /** What the caller must accept. */
+  consents: Consent[];
 }
 
 /** A bundle on the manager's node that is not the current version. */
@@ -147,6 +149,19 @@ export interface ApplicationProblem {
   where: string;
   field: string;
   message: string;
+  /** It is no problem once the caller accepts this. */
+  accept?: string;
+  /** The source needs this edit, whichever version is active. */
+  isEdit?: true;
+}
+
+/** A bundle that is to replace the current version. */
+export interface Proposal {
+  hash: string;
+  /** In development, allows changes that would break clients or need consent. */
+  breaking?: boolean | undefined;
+  /** The changes to which the caller consents. */
+  accept?: readonly string[] | undefined;
 }
 
 /** The result of a dry run of deploying a bundle over the current version. */
@@ -157,6 +172,8 @@ export interface ApplicationCheck {
   comparedWith: string;
   /** The bundle can be deployed only if this is empty. */
   problems: ApplicationProblem[];
+  /** The changes that need consent. Those that the caller has not accepted are also in `problems`. */
+  consents: Consent[];
   /** Warnings to read before deploying. */
   notes: ApplicationProblem[];
   /** Can the current version be restored after the new one has written? */

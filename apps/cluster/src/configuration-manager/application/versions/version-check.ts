@@ -1,16 +1,24 @@
 /** Decides whether a bundle can replace the active version. */
-import { compareContracts, type StoredFindings, type StoredPart } from "@redoubt/application";
+import {
+  type Consent,
+  compareContracts,
+  problemLine,
+  requiredEdits,
+  type StoredFindings,
+  type StoredPart,
+} from "@redoubt/application";
 import { conflictSentence } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import { type BundleStore, planTakeover, type Takeover, takeoverNotes } from "./bundle-store.ts";
 import { offerRollback, previewRollback } from "./rollback-preview.ts";
 import { type Misreadings, type Source, type StoredObjects, StoredSchemas } from "./stored-schemas.ts";
-import type { ApplicationCheck, IndexBuild, RollbackOffer } from "./types.ts";
+import type { ApplicationCheck, ApplicationProblem, IndexBuild, RollbackOffer } from "./types.ts";
 
 export interface CheckOptions {
   readonly isInUse: (operation: string) => boolean;
-  /** Changes that would break clients are only noted. */
+  /** Changes that would break clients or need consent are only noted. */
   readonly hasNoClients: boolean;
+  readonly accept: readonly string[];
 }
 
 export interface VersionCheckParts {
@@ -47,11 +55,14 @@ export class VersionChecks {
     return this.takeover(hash, { damaged, converted });
   }
 
-  async deployment(given: string, current: string, { isInUse, hasNoClients }: CheckOptions): Promise<ApplicationCheck> {
+  async deployment(given: string, current: string, options: CheckOptions): Promise<ApplicationCheck> {
+    const { isInUse, hasNoClients, accept } = options;
     const takeover = this.takeover(given);
     const { source: hash, change, served, number, obstacle } = takeover;
     const [before, after] = [this.#sourceOf(current), this.#sourceOf(hash)];
-    const { problems, notes } = compareContracts(before.contract, after.contract, { isInUse });
+    const { problems: found, notes } = compareContracts(before.contract, after.contract, { isInUse });
+    const consents = found.filter((each) => "accept" in each);
+    const problems = found.filter((each) => !("accept" in each));
     const waived = problems.filter(({ where }) => hasNoClients && where.startsWith("operation "));
     const back = planTakeover([...served, change.contract], before.hash, before.contract, number + 1);
     const stored = await this.#misreadings(after);
@@ -61,11 +72,14 @@ export class VersionChecks {
       version: change.contract.version,
       comparedWith: current,
       problems: [
+        ...requiredEdits(after.contract).map((edit) => ({ ...edit, isEdit: true as const })),
+        ...(hasNoClients ? [] : unaccepted(consents, accept)),
         ...problems.filter((problem) => !waived.includes(problem)),
         ...stored.problems.filter(({ where }) => !problems.some((problem) => problem.where === where)),
         ...(obstacle === undefined ? [] : [{ where: "contract", field: "indexes", message: obstacle }]),
       ],
-      notes: [...waived, ...notes, ...stored.notes, ...takeoverNotes(takeover)],
+      consents: hasNoClients ? [] : consents,
+      notes: [...waived, ...(hasNoClients ? consents : []), ...notes, ...stored.notes, ...takeoverNotes(takeover)],
       rollback: previewRollback({ from: after.contract, to: before.contract, takeover: back, misreadings }),
     };
   }
@@ -114,14 +128,25 @@ export function candidateProblems({ problems }: ApplicationCheck, { change }: Ta
     field: "indexes",
     message: "it needs indexes that only a deployment builds",
   }));
-  const isFatal = ({ where, field }: (typeof problems)[number]): boolean =>
-    where.startsWith("object ") || (where === "contract" && (field === "name" || field === "indexes"));
+  const isFatal = ({ where, field, accept, isEdit }: ApplicationProblem): boolean =>
+    !accept &&
+    !isEdit &&
+    (where.startsWith("object ") || (where === "contract" && ["name", "indexes"].includes(field)));
   return [...problems.filter(isFatal), ...unbuilt];
 }
 
-export function incompatible(title: string, problems: ApplicationCheck["problems"]): AdministrationError {
-  const lines = problems.map(({ where, field, message }) => `${where}${field ? `, ${field}` : ""}: ${message}`);
-  return new AdministrationError("refused", `${title}:\n${lines.join("\n")}`, "hash");
+export const unaccepted = (consents: readonly Consent[], accepted: readonly string[]): ApplicationProblem[] =>
+  consents
+    .filter(({ accept }) => !accepted.includes(accept))
+    .map((each) => ({ ...each, message: `${each.message}. If you intend this, add --accept ${each.accept}` }));
+
+export function incompatible(
+  title: string,
+  problems: ApplicationCheck["problems"],
+  input = "hash",
+): AdministrationError {
+  const lines = problems.map(problemLine);
+  return new AdministrationError("refused", `${title}:\n${lines.join("\n")}`, input);
 }
 
 export const notActivated = ({ version, detail, duplicates }: IndexBuild): AdministrationError =>

@@ -1,4 +1,5 @@
 /** Failures of the application that leave every server healthy. Pure. */
+import { type ContractProblem, problemLine } from "@redoubt/application";
 import { formatDuration, type OperationFigures, type RefusedWebhooks } from "@redoubt/shared";
 import type { IndexBuild } from "../../application/versions/types.ts";
 import type { Finding } from "../health/finding.ts";
@@ -10,9 +11,12 @@ interface ApplicationSample {
   readonly refused: readonly RefusedWebhooks[];
   readonly operations: readonly Pick<OperationFigures, "operation" | "slow">[];
   readonly failedBuild: Pick<IndexBuild, "version" | "detail" | "endedAt"> | undefined;
+  /** What the active version leaves undecided. */
+  readonly edits?: readonly ContractProblem[];
 }
 
-export function applicationFindings({ refused, operations, failedBuild }: ApplicationSample, now: number): Finding[] {
+export function applicationFindings(sample: ApplicationSample, now: number): Finding[] {
+  const { refused, operations, failedBuild, edits = [] } = sample;
   const findings: Omit<Finding, "level" | "severity">[] = [];
   for (const { name, count, status, cause, isFailing } of refused)
     if (isFailing)
@@ -37,6 +41,13 @@ export function applicationFindings({ refused, operations, failedBuild }: Applic
       name: failedBuild.endedAt,
       title: `The index build of application version ${failedBuild.version} failed`,
       detail: failedBuild.detail,
+    });
+  if (edits.length > 0)
+    findings.push({
+      kind: "edits-required",
+      subject: "application",
+      title: "The active version of the application is unsafe until its source is edited",
+      detail: edits.map(problemLine).join("\n"),
     });
   return findings.map((finding) => ({ ...finding, level: "warning", severity: "warning" }));
 }

@@ -1,6 +1,8 @@
 /** Connects the service monitor, the resource checks and the outside heartbeat to the rest of the manager. */
 import { existsSync } from "node:fs";
+import { requiredEdits } from "@redoubt/application";
 import type { ServerCondition, ServerName } from "@redoubt/shared";
+import { tryOr } from "../../../adapters/try-or.ts";
 import { inStep } from "../../../runtime/in-step.ts";
 import type { Alerts } from "../../alerts/delivery/alerts.ts";
 import type { ApplicationVersions } from "../../application/versions/application-versions.ts";
@@ -32,7 +34,7 @@ const SAMPLE_MS = 1_000;
 interface MonitoringParts extends BaseParts<"feed" | "membership" | "regulator">, ResourceParts {
   readonly incidents: Incidents;
   readonly jobs: JobRunner;
-  readonly applications: Pick<ApplicationVersions, "failedBuild">;
+  readonly applications: Pick<ApplicationVersions, "failedBuild" | "current" | "contractOf">;
   readonly traffic: TrafficView;
   readonly alerts: Pick<Alerts, "awaited" | "direct">;
   readonly convictions: Pick<Convictions, "findings">;
@@ -112,8 +114,9 @@ export class Monitoring {
     const { registry, regulator, applications } = this.#parts;
     const measured = registry.server(regulator.name)?.health?.operations?.operations ?? [];
     const operations = this.#slowdowns.observe(measured, this.#isOpen && this.#isPlanned, performance.now());
-    const { failedBuild } = applications;
-    return applicationFindings({ refused: refusedWebhooksOf(registry), operations, failedBuild }, Date.now());
+    const { failedBuild, current } = applications;
+    const edits = tryOr(() => requiredEdits(applications.contractOf(current)), []);
+    return applicationFindings({ refused: refusedWebhooksOf(registry), operations, failedBuild, edits }, Date.now());
   }
 
   get #findings(): HealthFinding[] {

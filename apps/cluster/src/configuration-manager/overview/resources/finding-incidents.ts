@@ -24,6 +24,7 @@ const RESOLUTIONS: Readonly<Record<string, string>> = {
   "review-queue-filling": "the review queue has room again",
   "review-queue-full": "the review queue has room again",
   "index-build-failed": "another deployment followed, or a day has passed",
+  "edits-required": "a version with these edits is active",
   "restart-unsafe": "the process can be restarted again",
 };
 /** A warning stays open while the failure that it warned of lasts. */

@@ -1,0 +1,11 @@
+/**
+ * What only an application's author can decide, because no default is safe. A version that leaves one of these open cannot be
+ * deployed. If it is deployed already, it keeps serving, and an incident lists the edits. So each rule reads only the bundled
+ * contract, which may come from an earlier release, and its message shows the edit.
+ */
+import type { ContractProblem } from "./compile-contract.ts";
+import type { ContractJson } from "./contract-json.ts";
+
+const RULES: readonly ((contract: ContractJson) => ContractProblem[])[] = [];
+
+export const requiredEdits = (contract: ContractJson): ContractProblem[] => RULES.flatMap((rule) => rule(contract));
