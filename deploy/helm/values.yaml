@@ -30,7 +30,8 @@ degrees:
 profile: optimized
 # As `redoubt up --setting`.
 settings: {}
-drills: true
+# true or false, as `redoubt up --drills` or `--no-drills`.
+drills: ~
 
 # The client API. It needs tlsSecret or trustedProxies.
 clients:

@@ -7,7 +7,7 @@ import { isAlive } from "../harness/processes.ts";
 import { until } from "../harness/wait.ts";
 
 const LIMIT_MS = 60_000;
-export const FRAIL = ["--app", `${projectRoot}/e2e/applications/frail`, "--production"];
+export const FRAIL = ["--app", `${projectRoot}/e2e/applications/frail`, "--drills"];
 
 /** A client that has sent one harmless request. */
 export async function newCaller(cluster: Cluster, name: string, localAddress?: string): Promise<Caller> {

@@ -19,7 +19,7 @@ const AMOUNT = 500;
 const PAID = { status: "paid", charges: 1, received: AMOUNT };
 
 const app = join(projectRoot, "examples/billing");
-const cluster = useCluster(["--app", app, "--production", "--degree", "configuration-manager=2"]);
+const cluster = useCluster(["--app", app, "--drills", "--degree", "configuration-manager=2"]);
 const { caller } = cluster;
 const provider = new MockProvider({
   apiKey: `sk_${randomUUID()}`,

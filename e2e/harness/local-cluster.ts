@@ -51,6 +51,8 @@ export class LocalCluster extends Cluster {
     const environment = {
       ...process.env,
       REDOUBT_DATA: this.data,
+      // Tests also run without root and bubblewrap. Servers are still separated wherever they can be.
+      REDOUBT_ALLOW_UNSEPARATED: "1",
       ...this.#options.environment,
       ...options.environment,
     };

@@ -131,6 +131,7 @@ const scaled = check("replicas grow to one on each host, and shrink again", [rem
 });
 
 const drilled = check("drills compromise an execution server and kill the regulator", [remote], async () => {
+  await remotely("config", "set", "drills=true");
   expect(await remotely("drill", "A1")).toMatchObject({ verdict: "detected" });
   expect(await remotely("drill", "F4")).toMatchObject({ verdict: "survived" });
 });
@@ -181,7 +182,7 @@ const exposed = check("with separation off, the same probe reaches everything, a
   const joinedHost = await host(2);
   await joinedHost.redoubt("down");
   joinedHost.environment.REDOUBT_SEPARATION = "off";
-  await joinedHost.redoubt("up", "--detach");
+  await joinedHost.redoubt("up", "--detach", "--allow-unseparated");
   const { targets, reached, read, daemons, figures } = await probeAndIsolate();
   expect(read).toEqual(expect.arrayContaining([...SECRETS, expect.stringMatching(/state-master-\d\/journal\//)]));
   expect(reached).toMatchObject({

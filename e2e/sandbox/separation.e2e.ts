@@ -21,7 +21,7 @@ import type { Reached, Targets } from "./probe/probe.mjs";
 
 const LIMIT_MS = 60_000;
 const NOBODY = 65_534;
-const FLAGS = ["--production", "--nodes", "3", "--degree", "state-master=1"];
+const FLAGS = ["--production", "--drills", "--nodes", "3", "--degree", "state-master=1"];
 /** With the host's file system, a server can read what every user of the host can. None of it is secret. */
 const PUBLIC = /^(cluster\.json|audit-head\.json|run\/[\w.-]+|postgres\/build\.json)$/;
 

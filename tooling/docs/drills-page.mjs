@@ -102,7 +102,7 @@ Made by \`npm run drills -- --write\`, on a cluster of its own and ${hardware}. 
 
 \`redoubt test drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt test drill list\` lists the drills. Give several names with commas, or \`all\`; they run one at a time. The verdict is \`detected\`, \`survived\`, \`leaked\` (a known limit of the leak check let a secret through) or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Isolation*.
 
-Drills use the bank's customers 937 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them. They also work [on several hosts](../operate/remote.md#servers-on-other-hosts).
+Drills use the bank's customers 937 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. Drills C1 to C14 store accounts and articles that clients can see. So only the example bank [with its tour](../start/bank.md#the-tour) allows drills by default. On a test cluster, turn them on with \`redoubt config set drills=true\` or \`redoubt up --drills\`. They also work [on several hosts](../operate/remote.md#servers-on-other-hosts).
 
 ${detected} detected, ${survived} survived, ${leaked} leaked, ${failed} failed. The median detection time is ${medianDetectionMs ?? "–"} ms after the first misbehaviour.
 

@@ -106,7 +106,7 @@ async function main() {
       await runOnCluster({
         data: isService ? join(values.data ?? "", example) : (values.data ?? ""),
         portBase: Number(values["port-base"]),
-        flags: isService ? ["--app", folder, "--production"] : [],
+        flags: isService ? ["--app", folder, "--drills"] : [],
         names: named.join(",") || "all",
         requests: isService ? 0 : requests,
         hasProvider: example === "billing",

@@ -79,17 +79,26 @@ export const readShell = () => ({ path: process.env.PATH ?? "", folder: process.
 
 export const isAdminPasswordGiven = (): boolean => process.env.REDOUBT_ADMIN_PASSWORD !== undefined;
 
+export interface LauncherVariables {
+  readonly database?: Readonly<Record<string, string>>;
+  readonly postgres?: string;
+  readonly joinToken?: string;
+  readonly allowUnseparated?: boolean;
+}
+
 /** For the launcher: URLs and tokens are secret, and the arguments of a process can be read by every user. */
-export const environmentWith = (
-  databases: Readonly<Record<string, string>>,
-  postgres?: string,
-  joinToken?: string,
-): NodeJS.ProcessEnv => ({
+export const environmentWith = ({
+  database = {},
+  postgres,
+  joinToken,
+  allowUnseparated,
+}: LauncherVariables): NodeJS.ProcessEnv => ({
   ...process.env,
+  ...(allowUnseparated && { REDOUBT_ALLOW_UNSEPARATED: "1" }),
   ...(joinToken === undefined ? {} : { REDOUBT_JOIN_TOKEN: joinToken }),
   ...(postgres === undefined ? {} : { REDOUBT_POSTGRES: postgres }),
   ...Object.fromEntries(
-    Object.entries(databases).map(([name, url]) => [
+    Object.entries(database).map(([name, url]) => [
       `REDOUBT_DATABASE_URL_${name.toUpperCase().replaceAll("-", "_")}`,
       url,
     ]),

@@ -155,6 +155,10 @@ export function readSeparationSetting(): "auto" | "off" {
   throw new Error(`REDOUBT_SEPARATION: auto or off expected, not ${JSON.stringify(setting)}`);
 }
 
+/** The variable behind `--allow-unseparated`. */
+export const readUnseparatedAllowed = (): boolean =>
+  ["1", "true"].includes(process.env.REDOUBT_ALLOW_UNSEPARATED ?? "");
+
 const POSTGRES_KEYWORDS = ["auto", "conda-forge", "npm"];
 
 export interface PostgresEnvironment {

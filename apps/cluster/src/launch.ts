@@ -22,7 +22,7 @@ import { runsThisBuild } from "./launch/build.ts";
 import { checkPorts } from "./launch/check-ports.ts";
 import { DATA_FORMAT, migrationsOf } from "./launch/data-format.ts";
 import { exampleRequest } from "./launch/example-request.ts";
-import { settleDatabases } from "./launch/external-databases.ts";
+import { settleDatabases } from "./launch/databases/external-databases.ts";
 import { lockFolder } from "./launch/folder-lock.ts";
 import { type HostCommand, join as joinHost, upJoined } from "./launch/join/commands.ts";
 import { awaitFirstHost } from "./launch/join/first-host.ts";
@@ -30,7 +30,7 @@ import { joinedStatus } from "./launch/join/node-status.ts";
 import { awaitFlags, firstHostStart } from "./launch/join/start-flags.ts";
 import { refuseCopyOfFirstHost, warnAboutLogins } from "./launch/lost-parts.ts";
 import { checkOptions } from "./launch/options.ts";
-import { settlePostgres, warnAboutNpmBuild } from "./launch/postgres-build.ts";
+import { settlePostgres, warnAboutNpmBuild } from "./launch/databases/postgres-build.ts";
 import { firstAdministrator, prepareCluster } from "./launch/prepare.ts";
 import { servingContract } from "./launch/recorded.ts";
 import { CrashLoopError } from "./launch/readiness/crash-watch.ts";
@@ -38,7 +38,7 @@ import { warnAboutNode } from "./launch/readiness/node-support.ts";
 import { awaitTakeoverReadiness } from "./launch/readiness/takeover.ts";
 import { RunningCluster } from "./launch/running-cluster.ts";
 import { replaceRunning } from "./launch/replace-running.ts";
-import { warnAboutSeparation } from "./launch/separation-warning.ts";
+import { requireRunningSeparated, requireSeparation, warnAboutSeparation } from "./launch/separation.ts";
 import { awaitReady, endDeadCluster, runningAgents, startAgents, stopCluster } from "./launch/start.ts";
 import { refuseMissedRotation } from "./launch/join/missed-rotation.ts";
 import { checkFreeSpace, startFailureCause, systemFailure } from "./launch/start-failure.ts";
@@ -121,6 +121,8 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
         // Shared settings may be outdated here, or name another host's address.
         if (!agent)
           await checkPorts(flags.isSettled ? planned : { ...planned, door: undefined, remote: undefined }, isNew);
+        await requireSeparation(data, planned);
+        if (agent) await requireRunningSeparated(data, planned);
         await settleDatabases(data, planned, isNew, databases, print);
         await settlePostgres(data, planned, print, interrupted);
       }),

@@ -86,7 +86,10 @@ resources: { requests: { storage: {{ $size }} } }
 {{- fail "clients.trustedProxies: the ingress controller's addresses expected, or one attack blocks all of its clients" -}}
 {{- end -}}
 profile: {{ .Values.profile }}
-drills: {{ .Values.drills }}
+{{- if kindIs "bool" .Values.drills }}
+testing:
+  drills: {{ .Values.drills }}
+{{- end }}
 {{- if .Values.application.configMap }}
 application: /etc/redoubt/application
 {{- else if .Values.application.folder }}

@@ -1,4 +1,4 @@
-/** How the TLS parameters of a URL are read. apps/cluster/src/launch/database-tls.test.ts connects to real servers. */
+/** How the TLS parameters of a URL are read. apps/cluster/src/launch/databases/database-tls.test.ts connects to real servers. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

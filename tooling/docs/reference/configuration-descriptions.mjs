@@ -108,8 +108,9 @@ export const USER_VARIABLES = {
   ],
   REDOUBT_SEPARATION: [
     "`auto`",
-    "`off` makes `redoubt up` run all servers with its own rights. See [Server separation](../security/sandbox.md#server-separation).",
+    "`off` makes `redoubt up` run all servers with its own rights, which needs `--allow-unseparated`. See [Server separation](../security/sandbox.md#server-separation).",
   ],
+  REDOUBT_ALLOW_UNSEPARATED: ["unset", "`1` has the effect of `--allow-unseparated`."],
   REDOUBT_DATABASE_URL_: [
     "bundled PostgreSQL",
     "URL of an external PostgreSQL database. NAME is `MANAGER`, `AUTH`, `MASTER_1`, `MASTER_2` and so on. Unlike `--database`, it keeps the password out of the process list.",

@@ -12,7 +12,7 @@ import { collect } from "../archive/byte-reader.ts";
 import { fileError, messageOf } from "../archive/file-errors.ts";
 import { ROWS_FOLDER } from "../archive/format.ts";
 import type { ManagerMemory } from "../configuration-manager/storage/memory-parts.ts";
-import { checkAnswers, checkNames, recordDatabases } from "../launch/external-databases.ts";
+import { checkAnswers, checkNames, recordDatabases } from "../launch/databases/external-databases.ts";
 import { nodesHere, writeSecret } from "../launch/prepare.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { type ClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";

@@ -2,6 +2,7 @@
 import { text } from "node:stream/consumers";
 import { isAlive as isProcessAlive, readProcessRecord } from "../adapters/supervisor/index.ts";
 import { drillAction } from "../node-agent/requests/drill-helper.ts";
+import { allowsDrills } from "../runtime/configuration/cluster-file.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { recordProcess } from "../runtime/record-process.ts";
 import { ClusterView, type ClusterViewParts } from "./overview/summary/cluster-view.ts";
@@ -39,7 +40,7 @@ export function drillRunsOf(manager: Parts, memory: MemoryPart<"drills">): Drill
   const { layout, environment, log } = server;
   const ports = portsOf(cluster.portBase);
   return new DrillRuns({
-    allowed: cluster.drills,
+    isAllowed: () => allowsDrills(cluster),
     assignment: {
       data: environment.data,
       clientUrl: `http://127.0.0.1:${ports.clientApi}`,

@@ -8,27 +8,16 @@ const given = (settings: Record<string, string>) => ({
   portBase: 7400,
   profile: "optimized",
   strictPaper: false,
-  drills: true,
   nodes: 5,
   degrees: {},
   settings,
 });
 
 test.each([
-  [{ application: "/mine" }, true],
-  [{ application: "/mine", production: true }, false],
-  [{ application: "/app" }, false],
-  [{ application: "/mine", strictPaper: true }, false],
-  [{}, false],
-])("a cluster created with %j is in development mode: %s", (flags, development) => {
-  expect(firstStart(checkOptions({ ...given({}), ...flags })).development).toBe(development);
-});
-
-test.each([
   [{}, true],
   [{ application: "/app" }, true],
   [{ production: true }, false],
-  [{ drills: false }, false],
+  [{ testing: { drills: false } }, false],
   [{ host: { address: "127.0.2.1" } }, false],
   [{ application: "/mine" }, false],
 ])("a cluster created with %j is a demo: %s", (flags, demo) => {

@@ -34,7 +34,9 @@ const optionsSchema = z.object({
   portBase: portBaseSchema,
   profile: z.enum(["optimized", "basic"], "--profile: optimized or basic expected").optional(),
   strictPaper: z.boolean("--strict-paper: no value expected").optional(),
-  drills: z.boolean("--no-drills: no value expected").optional(),
+  testing: z.object({ drills: z.boolean("--drills: no value expected").optional() }).default({}),
+  /** Set by `redoubt dev` alone. */
+  development: z.boolean().optional(),
   production: z.boolean("--production: no value expected").optional(),
   nodes: z
     .number("--nodes: a number expected")
@@ -61,8 +63,6 @@ export interface LaunchOptions extends Omit<z.infer<typeof optionsSchema>, "sett
 export interface FirstStart {
   readonly profile: "optimized" | "basic";
   readonly strictPaper: boolean;
-  readonly drills: boolean;
-  readonly development: boolean;
   readonly demo: boolean;
   readonly portBase: number;
   readonly nodes: number;
@@ -104,9 +104,9 @@ export function checkOptions(given: unknown): LaunchOptions {
 const isAmong = <Name extends string>(names: readonly Name[], name: string): name is Name =>
   (names as readonly string[]).includes(name);
 
-/** The example bank is not under development: it is finished, and the tutorial attacks it. */
-const isBeingWritten = ({ application, defaultApplication }: LaunchOptions): boolean =>
-  application !== undefined && application !== defaultApplication;
+/** The example bank is started to be tried out, and not for real clients. */
+const isExample = ({ application, defaultApplication, production }: LaunchOptions): boolean =>
+  (application ?? defaultApplication) === defaultApplication && !production;
 
 /** Applies the defaults and checks that the options are consistent. */
 export function firstStart(given: LaunchOptions): FirstStart {
@@ -115,9 +115,7 @@ export function firstStart(given: LaunchOptions): FirstStart {
   return {
     profile: given.profile ?? "optimized",
     strictPaper: given.strictPaper ?? false,
-    drills: given.drills ?? true,
-    development: isBeingWritten(given) && !given.production && !given.strictPaper,
-    demo: !isBeingWritten(given) && !given.production && given.drills !== false && given.host.address === undefined,
+    demo: isExample(given) && given.testing.drills !== false && given.host.address === undefined,
     portBase: given.portBase ?? PORT_BASE,
     nodes: given.nodes ?? (given.host.address === undefined ? NODES : 1),
     settings: given.settings,

@@ -33,6 +33,7 @@ import { withHost } from "./join/host-options.ts";
 import { sharesSettings } from "./join/start-flags.ts";
 import { listenerOf } from "../configuration-manager/cluster/settings/listener-options.ts";
 import { refuseLostKeys } from "./lost-parts.ts";
+import { withMode } from "./mode.ts";
 import { firstStart, type LaunchOptions } from "./options.ts";
 import { startAgain } from "./recorded.ts";
 import { remoteOf } from "../configuration-manager/cluster/settings/remote-options.ts";
@@ -61,7 +62,8 @@ export async function prepareCluster(
     remote: _remote,
     ...rest
   } = previous ? await startAgain(previous, given) : await newCluster(given);
-  const cluster = adapt(withHost({ ...rest, ...(door && { door }), ...(remote && { remote }) }, given.host));
+  const planned = withHost({ ...rest, ...(door && { door }), ...(remote && { remote }) }, given.host);
+  const cluster = adapt(withMode(planned, given, previous === undefined));
   await check(cluster, previous === undefined);
   for (const folder of [layout.run, layout.logs]) mkdirSync(folder, { recursive: true });
   for (const folder of [layout.secrets, layout.authority]) mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -120,8 +122,8 @@ async function newCluster(given: LaunchOptions): Promise<ClusterFile> {
     name,
     profile: options.profile,
     strictPaper: options.strictPaper,
-    drills: options.drills,
-    development: options.development,
+    development: false,
+    drills: true,
     ...(options.demo && { demo: true }),
     portBase: options.portBase,
     nodes: await nodesHere(options.nodes, options.portBase),

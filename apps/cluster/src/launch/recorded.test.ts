@@ -20,7 +20,7 @@ const FIRST = {
   nodes: 3,
   profile: "basic",
   strictPaper: true,
-  drills: false,
+  testing: { drills: false },
   settings: { scrubPeriodMs: "5000", metadataRetentionMs: "0" },
   degrees: { "execution-server": 2 },
 };

@@ -35,9 +35,7 @@ export async function startAgain(previous: ClusterFile, given: LaunchOptions): P
   }
   const specified = Object.entries(given.settings).filter(([name]) => RECONFIGURABLE.has(name));
   const settings = { ...previous.settings, ...Object.fromEntries(specified) };
-  const { demo, ...kept } = previous;
-  const isStillDemo = demo && !given.production && given.host.address === undefined;
-  return { ...kept, ...(isStillDemo && { demo }), dataFormat: DATA_FORMAT, settings, startedAt: Date.now() };
+  return { ...previous, dataFormat: DATA_FORMAT, settings, startedAt: Date.now() };
 }
 
 /** Settings that no stored data depends on. */
@@ -67,9 +65,6 @@ function contradictions(previous: ClusterFile, given: LaunchOptions): string[] {
     .map(([flag, [, is]]) => `${flag}: ${is} expected, ${MADE_WITH}`);
   if (given.strictPaper !== undefined && given.strictPaper !== previous.strictPaper)
     wrong.push(`--strict-paper: this data folder was created ${previous.strictPaper ? "with" : "without"} it`);
-  if (given.drills !== undefined && given.drills !== previous.drills)
-    wrong.push(`--no-drills: this data folder was created ${previous.drills ? "without" : "with"} it`);
-  if (given.production && previous.development) wrong.push("--production: this data folder was created without it");
   for (const [name, value] of Object.entries(given.settings)) {
     const is = previous.settings[name];
     if (RECONFIGURABLE.has(name) || Number(value) === Number(is ?? Number.NaN)) continue;

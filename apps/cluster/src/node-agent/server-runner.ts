@@ -23,6 +23,7 @@ import { TLS_FILES } from "../runtime/data-layout.ts";
 import { writeForServer, writeKeys } from "../runtime/identity-files.ts";
 import { isIdentityOld } from "../runtime/identity-renewal.ts";
 import { processIncarnation } from "../runtime/incarnation.ts";
+import { EARLIER_RELEASE, NOT_SEPARATED_CAUSE, NotSeparatedError } from "./separation/requirement.ts";
 import type { Separated } from "./separation/separator.ts";
 
 /** The delay before the second restart; the first is immediate. */
@@ -119,7 +120,7 @@ export class ServerRunner {
     this.#report = {
       ...previous,
       state: "running",
-      ...(isOlder && { separation: { mechanism: "none", reason: "the process was started by an earlier release" } }),
+      ...(isOlder && { separation: { mechanism: "none", reason: EARLIER_RELEASE } }),
     };
   }
 
@@ -150,11 +151,11 @@ export class ServerRunner {
       this.#update({ incarnation, state: "starting", pid: null });
       await this.#dependencies.prepare?.(order);
       const cause = await this.#dependencies.admitJournal?.(order);
-      if (cause !== undefined) {
-        this.#update({ state: "exited", lastExit: { incarnation, at: Date.now(), cause } });
-        throw new Error(cause);
-      }
-      const separated = await this.#dependencies.separate(order);
+      if (cause !== undefined) this.#refuse(incarnation, cause);
+      const separated = await this.#dependencies.separate(order).catch((error: unknown) => {
+        if (error instanceof NotSeparatedError) this.#refuse(incarnation, NOT_SEPARATED_CAUSE, error);
+        throw error;
+      });
       const certified = this.#writeIdentity(order, incarnation);
       // A failure is handled below, after the process has started.
       certified.catch(() => undefined);
@@ -172,6 +173,12 @@ export class ServerRunner {
       this.#starting = false;
       this.#settle(order);
     }
+  }
+
+  /** Reports why no process was started, so that `redoubt up` and the incident can show it. */
+  #refuse(incarnation: string, cause: string, error = new Error(cause)): never {
+    this.#update({ state: "exited", lastExit: { incarnation, at: Date.now(), cause } });
+    throw error;
   }
 
   async #startProcess(order: ServerOrder, incarnation: string, separated: Separated | undefined): Promise<void> {

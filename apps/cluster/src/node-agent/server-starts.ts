@@ -6,11 +6,13 @@ import type { Logger } from "pino";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 import { engineFlags } from "../engine-flags.ts";
 import { inheritedEnvironment, readSeparationSetting, type ServerEnvironment, writeServerEnvironment } from "../env.ts";
+import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout, SERVER_ENTRY } from "../runtime/data-layout.ts";
 import { replaceForServer } from "../runtime/identity-files.ts";
 import { hasGivenFiles, isConsole } from "./separation/given-files.ts";
 import { prepareMasterJournal } from "./separation/master-journal.ts";
 import { Provisions } from "./separation/provisions.ts";
+import { NotSeparatedError, needsSeparation } from "./separation/requirement.ts";
 import { type Separated, Separator } from "./separation/separator.ts";
 
 /** Companions are run like servers, under a component of their own. */
@@ -46,12 +48,15 @@ export class ServerStarts {
     this.#separator.bundlesChanged();
   }
 
-  /** Undefined for a component that runs with the agent's rights. */
+  /** Undefined for a component that runs with the agent's rights. Rejects if the server may not run unseparated. */
   async separate(order: ServerOrder): Promise<Separated | undefined> {
     if (!isSeparated(order)) return undefined;
     this.#endProvisions(order.server);
     if (order.component === "state-master") prepareMasterJournal(this.#agent.data, this.#agent.node, order.server);
     const separated = await this.#separator.separate(order);
+    const { data } = this.#agent;
+    if (separated.separation.mechanism === "none" && needsSeparation(data, readClusterFile(data)))
+      throw new NotSeparatedError(separated.separation.reason);
     this.#writeDirectory(order);
     if (separated.enclosure && hasGivenFiles(order)) this.#provide(order);
     // The console is not a server, so `status` does not show this.

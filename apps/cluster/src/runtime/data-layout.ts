@@ -7,6 +7,8 @@ export const dataLayout = (data: string) => ({
   nodeFile: join(data, "node.json"),
   /** The cluster settings among the flags of the last `redoubt up`. */
   startFlags: join(data, "start-flags.json"),
+  /** Exists if this host was started with `--allow-unseparated`. Not in backups. */
+  unseparatedAllowed: join(data, "allow-unseparated"),
   /** The private key by which the manager recognises a joined host, or a node of the first host. */
   nodeKey: join(data, "node-key.pem"),
   localNodeKey: (node: string) => join(data, "nodes", node, node, "tls", "node-key.pem"),

@@ -32,7 +32,7 @@ export function registerDev(program: Command): void {
       const isFirst = !existsSync(join(data, "cluster.json"));
       const first = isFirst ? { app: folder } : {};
       const port = options.portBase === undefined ? {} : { portBase: options.portBase };
-      return up({ ...first, ...port, data }, (interrupted) => {
+      return up({ ...first, ...port, data, development: true }, (interrupted) => {
         printApplicationLog(data, interrupted);
         void printFailedTests(data, interrupted);
         void serveChanges(resolve(folder), data, !isFirst, interrupted);

@@ -97,7 +97,7 @@ async function run<Result extends Outcome>(
   describe: (result: Result) => string,
 ): Promise<void> {
   const request = { command, data, file, keyFile, allowsDegraded: allowDegraded, withoutStores, portBase, only };
-  const result = (await launch(request, whenInterrupted(), database, postgres)) as Result;
+  const result = (await launch(request, whenInterrupted(), { database, postgres })) as Result;
   for (const warning of result.warnings) note(`warning: ${warning}`);
   if (json) printJson(result);
   else printAdvice(describe(result));

@@ -10,6 +10,7 @@ export interface RoleOptions {
 export interface AddressOptions {
   readonly address?: string;
   readonly bind?: string;
+  readonly allowUnseparated?: boolean;
 }
 
 const ROLE_NAMES = Object.keys(NODE_ROLES).join(", ");
@@ -31,4 +32,8 @@ export const withRoleOptions = (command: Command, defaultRoles: string): Command
 export const withAddressOptions = (command: Command): Command =>
   command
     .option("--address <address>", "IP address or DNS name at which other hosts reach this one")
-    .option("--bind <address>", "IP address on which its servers listen (default: --address, or 0.0.0.0 for a name)");
+    .option("--bind <address>", "IP address on which its servers listen (default: --address, or 0.0.0.0 for a name)")
+    .option(
+      "--allow-unseparated",
+      "run servers even if this host cannot separate them, so that an intruder in one can read all its keys and data",
+    );

@@ -37,7 +37,7 @@ async function join(manager: string, options: JoinOptions): Promise<void> {
   stayWithoutReader();
   const interrupted = whenInterrupted();
   const request = { command: "join", data, debug, manager, options: { address, bind } };
-  const { joined } = (await launch(request, interrupted, {}, options.postgres, token)) as { joined: JoinedStatus };
+  const { joined } = (await launch(request, interrupted, { ...options, joinToken: token })) as { joined: JoinedStatus };
   presentJoined(joined, options.json);
   if (!options.detach) await untilInterrupted(options, interrupted);
 }

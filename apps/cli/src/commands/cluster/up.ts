@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { settingValue } from "@redoubt/shared";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { joinedNode } from "../../data-folder.ts";
-import { environmentWith } from "../../env.ts";
+import { environmentWith, type LauncherVariables } from "../../env.ts";
 import { CommandFailure } from "../../failure.ts";
 import { watchCluster } from "../../foreground.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
@@ -29,8 +29,9 @@ interface UpOptions extends CommonOptions, AdminPortOptions, AddressOptions, Rol
   readonly degree: Record<string, number>;
   readonly setting: Record<string, string>;
   readonly detach: boolean;
-  /** False with `--no-drills`; commander says true when it is absent. */
-  readonly drills: boolean;
+  readonly drills?: boolean;
+  /** No flag sets it, only `redoubt dev`. */
+  readonly development?: boolean;
   readonly production?: boolean;
   readonly debug: boolean;
   readonly clientAddress?: string;
@@ -96,11 +97,9 @@ export function registerUp(program: Command): void {
         several,
         [],
       )
-      .option("--no-drills", "disable drills in this cluster")
-      .option(
-        "--production",
-        "turn off the console's tour and mailbox; with --app, also skip the first version's trial period and hide the details of application errors from clients",
-      )
+      .option("--drills", "allow drills, which inject faults and store test data (default: only with the example bank)")
+      .option("--no-drills", "refuse all drills")
+      .option("--production", "run the example bank like any other application: without tour, mailbox and drills")
       .option("--detach", "return when the cluster is ready and leave it running in the background", false)
       .option("--debug", "enable debug logging", false)
       .addHelpText(
@@ -145,7 +144,6 @@ const UNSPECIFIED = {
   trustProxy: [],
   database: {},
   detach: false,
-  drills: true,
   debug: false,
   json: false,
 };
@@ -171,7 +169,8 @@ export async function up(
         defaultApplication: defaultApplication(),
         profile: options.profile,
         strictPaper: options.strictPaper,
-        drills: options.drills ? undefined : false,
+        testing: { drills: options.drills },
+        development: options.development,
         production: options.production,
         portBase: options.portBase,
         nodes: options.nodes,
@@ -191,8 +190,7 @@ export async function up(
       },
     },
     interrupted,
-    options.database,
-    options.postgres,
+    options,
   )) as Launched | { readonly joined: JoinedStatus };
   try {
     interrupted.throwIfAborted();
@@ -225,9 +223,7 @@ export function whenInterrupted(): AbortSignal {
 export function launch(
   request: object,
   interrupted?: AbortSignal,
-  databases: Readonly<Record<string, string>> = {},
-  postgres?: string,
-  joinToken?: string,
+  variables: LauncherVariables = {},
 ): Promise<unknown> {
   const entry = join(INSTALLATION_ROOT, "apps", "cluster", "dist", "launch.js");
   return new Promise((done, failed) => {
@@ -237,7 +233,7 @@ export function launch(
       [entry, JSON.stringify({ ...request, isAttached, invocation: currentInvocation() })],
       {
         stdio: [isAttached ? "pipe" : "ignore", "pipe", "inherit"],
-        env: environmentWith(databases, postgres, joinToken),
+        env: environmentWith(variables),
       },
     );
     const interrupt = (): void => void child.kill("SIGTERM");

@@ -14,6 +14,7 @@ import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
 import { lockFolder } from "../folder-lock.ts";
 import type { LaunchOptions } from "../options.ts";
 import { warnAboutNode } from "../readiness/node-support.ts";
+import { requireSeparation } from "../separation.ts";
 import { endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
 import { checkFreeSpace, startFailureCause } from "../start-failure.ts";
 import { timeoutUsed, processorPressure } from "../timeouts.ts";
@@ -101,6 +102,7 @@ async function whileStopped<Result>({ data, print }: HostCommand, work: () => Pr
     for (const migration of migrationsOf(readNodeFile(data)?.dataFormat ?? DATA_FORMAT)) print(migration);
     checkFreeSpace(data, false);
     await endDeadCluster(data, print);
+    await requireSeparation(data);
     return await work();
   } finally {
     unlock();

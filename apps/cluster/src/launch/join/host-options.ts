@@ -43,13 +43,12 @@ export function addressesOf(before: Addresses | undefined, given: HostOptions): 
 export function firstHostFlags(options: LaunchFlags): string[] {
   const isGiven = (value: unknown): boolean =>
     typeof value === "object" && value !== null ? Object.values(value).some(isGiven) : value !== undefined;
-  const { host, application, portBase, profile, strictPaper, drills, production, nodes, degrees, settings } = options;
+  const { host, application, portBase, profile, strictPaper, production, nodes, degrees, settings } = options;
   const flags = {
     "--app": application,
     "--port-base": portBase,
     "--profile": profile,
     "--strict-paper": strictPaper,
-    "--no-drills": drills,
     "--production": production,
     "--nodes": nodes,
     "--degree": degrees,

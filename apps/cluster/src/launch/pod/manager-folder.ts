@@ -6,7 +6,7 @@ import { openKubernetesApi } from "../../adapters/kubernetes/index.ts";
 import { dropPostgresEnvironment, readAdministratorEnvironment, readDatabaseEnvironment } from "../../env.ts";
 import { UsageError } from "../../runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile, writeClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { settleDatabases } from "../external-databases.ts";
+import { settleDatabases } from "../databases/external-databases.ts";
 import { listenerOf } from "../../configuration-manager/cluster/settings/listener-options.ts";
 import { checkOptions, type LaunchOptions } from "../options.ts";
 import { firstAdministrator, prepareCluster } from "../prepare.ts";
@@ -73,7 +73,7 @@ export async function prepareFirstManager(settings: PodSettings, print: Print): 
   const isMounted = isNew && application !== undefined && readdirSync(application).includes("..data");
   const copy = isMounted ? copyOfConfigMap(application) : undefined;
   // The other values describe a new cluster only. Administrators may have changed degrees and application since.
-  const later = { data, defaultApplication, door, remote, host, degrees: {}, settings: {} };
+  const later = { data, defaultApplication, door, remote, host, degrees: {}, settings: {}, testing: {} };
   try {
     const cluster = await prepareCluster(
       isNew ? { ...options, application: copy ?? application } : later,

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { describeBuild, settleBuild } from "../../adapters/postgres/index.ts";
 import type { ProcessStart } from "../../adapters/supervisor/index.ts";
-import { readPostgresEnvironment } from "../../env.ts";
+import { readPostgresEnvironment, readUnseparatedAllowed } from "../../env.ts";
 import { joinedAgentStart, keeperStart } from "../../node-agent/agent-start.ts";
 import { RefusedError } from "../../runtime/command-errors.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
@@ -13,6 +13,7 @@ import { dataLayout } from "../../runtime/data-layout.ts";
 import { trustedPins } from "../../runtime/identity-files.ts";
 import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
 import { warnAboutNode } from "../readiness/node-support.ts";
+import { allowUnseparated } from "../separation.ts";
 import { agentStarts, endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
 import { LogOutput } from "./log-output.ts";
 import { prepareFirstManager, prepareJoinedManager } from "./manager-folder.ts";
@@ -79,6 +80,9 @@ export async function runPod(print: Print, signal: AbortSignal): Promise<void> {
   for (const migration of migrationsOf(stored?.dataFormat ?? DATA_FORMAT)) print(migration);
   await endDeadCluster(data, print);
   const prepared = await (isFirstHost(settings) ? prepareFirstHost : prepareJoined)(settings, print, signal);
+  // The chart runs masters and regulators without root. Each is alone in its pod, which has no authority.
+  const isAlone = pod.component === "state-master" || pod.component === "traffic-regulator";
+  if (isAlone || readUnseparatedAllowed()) allowUnseparated(data);
   print(`starting the agent of ${pod.server}`);
   try {
     await startDetached(data, prepared.starts, signal);

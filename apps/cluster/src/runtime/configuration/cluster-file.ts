@@ -20,11 +20,16 @@ export const clusterFileSchema = z.object({
   name: z.string(),
   profile: z.enum(["optimized", "basic"]),
   strictPaper: z.boolean(),
-  /** Development mode: the application's faults are reported to clients, who are not blocked for them. */
+  /** The last start was by `redoubt dev`: the application's faults are reported to clients, who are not blocked for them. */
   development: z.boolean().default(false),
+  /** `redoubt dev` has started this folder, and may do so again after a `redoubt up`. */
+  wasDevelopment: z.literal(true).optional(),
   /** The example bank is being tried out: the console has a tour and a mailbox. Absent otherwise. */
   demo: z.literal(true).optional(),
+  /** False with `--no-drills`, which also turns off the checklist's harmless drill. */
   drills: z.boolean(),
+  /** The setting `drills`; see {@link allowsDrills}. */
+  drillsEnabled: z.boolean().optional(),
   portBase: z.number().int(),
   /** The nodes in the first host's data folder. The manager records those that join. */
   nodes: z.array(z.object({ name: z.string(), address: z.string(), port: z.number().int() })),
@@ -66,11 +71,17 @@ export const clusterFileSchema = z.object({
 
 export type ClusterFile = z.infer<typeof clusterFileSchema>;
 
+/** Drills inject faults and store test data, so only a demo allows them without being asked to. */
+export const allowsDrills = ({ drillsEnabled, demo }: Pick<ClusterFile, "drillsEnabled" | "demo">): boolean =>
+  drillsEnabled ?? demo === true;
+
 export function readClusterFile(data: string): ClusterFile | undefined {
   const file = dataLayout(data).clusterFile;
   if (!existsSync(file)) return undefined;
   try {
-    return clusterFileSchema.parse(parseJsonFile(readFileSync(file)));
+    const cluster = clusterFileSchema.parse(parseJsonFile(readFileSync(file)));
+    // The copy on another manager's host may date from a release in which `redoubt up` chose development mode.
+    return cluster.host ? { ...cluster, development: false } : cluster;
   } catch (error) {
     throw new Error(`${file} is not a valid cluster configuration: ${error instanceof Error ? error.message : error}`);
   }

@@ -49,6 +49,7 @@ const EXAMPLES: SettingValues = {
   "admin-tls-cert": ["/tls/b.crt"],
   "admin-tls-key": ["/tls/b.key"],
   "open-metrics": ["true"],
+  drills: ["true"],
   rejuvenationMs: ["600000"],
   metadataRetentionMs: ["0"],
   replicaMemoryMiB: ["512"],

@@ -4,7 +4,7 @@
  * apply its option in `withOptions` (values.ts).
  */
 import type { ServerComponent } from "@redoubt/shared";
-import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
+import { allowsDrills, type ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import { BUDGET_USES, MEMORY_BUDGETS, type MemoryBudget } from "../../../runtime/configuration/memory-budgets.ts";
 
 export interface Setting {
@@ -136,6 +136,14 @@ export const CLUSTER_SETTINGS: readonly Setting[] = [
     option: ["remote", "openMetrics"],
     read: ({ remote }) => (remote?.openMetrics ? "true" : undefined),
     helmValue: "admin",
+  },
+  {
+    name: "drills",
+    description: "Whether administrators may run drills, which inject faults and store test data that clients can see.",
+    kind: "boolean",
+    fallback: "false",
+    option: ["testing", "drills"],
+    read: (cluster) => (allowsDrills(cluster) ? "true" : undefined),
   },
   {
     name: "rejuvenationMs",

@@ -21,6 +21,7 @@ interface Options {
   readonly door?: Partial<ListenerOptions>;
   readonly remote?: RemoteOptions;
   readonly settings?: Readonly<Record<string, string>>;
+  readonly testing?: { readonly drills?: boolean };
 }
 type Sections = Record<string, Record<string, unknown> | undefined>;
 
@@ -36,7 +37,7 @@ export function checkPeriods({ metadataRetentionMs, rejuvenationMs }: Partial<Re
 }
 
 /** Throws UsageError naming the flag. */
-function withOptions(cluster: ClusterFile, { door, remote, settings: numbers = {} }: Options): ClusterFile {
+function withOptions(cluster: ClusterFile, { door, remote, testing, settings: numbers = {} }: Options): ClusterFile {
   const settings = Object.entries({ ...cluster.settings, ...numbers }).filter(([, value]) => value !== NONE);
   checkPeriods(numbers);
   checkBudgets(Object.fromEntries(settings));
@@ -46,6 +47,7 @@ function withOptions(cluster: ClusterFile, { door, remote, settings: numbers = {
     door: listenerOf(cluster.door, { trustProxy: [], ...door, clientAddress }, { readsFiles: false }),
     remote: remoteOf(cluster.remote, remote, { readsFiles: false }),
     settings: Object.fromEntries(settings),
+    ...(testing?.drills !== undefined && { drillsEnabled: testing.drills }),
   };
 }
 

@@ -54,7 +54,7 @@ function nextManager(): DrillRuns {
     wantServers: async (component, count) => void done.push(`${count} of ${component}`),
   };
   const parts: Partial<DrillRunsParts> = {
-    allowed: true,
+    isAllowed: () => true,
     assignment: { data, clientUrl: "", portBase: 0, hasSeveralHosts: false },
     log: pino({ level: "silent" }),
     memory,

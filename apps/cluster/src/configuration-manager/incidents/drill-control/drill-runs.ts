@@ -1,7 +1,7 @@
 /**
  * Runs drills in a live cluster, one at a time. On an audited command, the manager starts the drill as a separate
- * process, serves its requests until it has a verdict, and then cleans up. Drills are refused if the cluster was
- * started without them.
+ * process, serves its requests until it has a verdict, and then cleans up. Drills are refused unless the setting
+ * `drills` allows them.
  */
 import { fork } from "node:child_process";
 import { randomUUID } from "node:crypto";
@@ -58,7 +58,7 @@ export interface DrillTools {
 }
 
 export interface DrillRunsParts extends BaseParts<"log" | "feed"> {
-  readonly allowed: boolean;
+  readonly isAllowed: () => boolean;
   readonly assignment: Omit<DrillAssignment, "drillId" | "drill">;
   /** Where this manager runs. */
   readonly node: string;
@@ -119,8 +119,11 @@ export class DrillRuns {
 
   start(drill: string, actor: Actor): DrillRun {
     const entry = join(import.meta.dirname, "..", "..", "..", ENTRY);
-    if (!this.#parts.allowed)
-      throw new AdministrationError("refused", "This cluster was started with --no-drills, so drills are disabled.");
+    if (!this.#parts.isAllowed())
+      throw new AdministrationError(
+        "refused",
+        "Drills are turned off, because they inject faults and store test data that clients can see. On a test cluster, turn them on with: redoubt config set drills=true",
+      );
     if (!existsSync(entry)) throw new AdministrationError("unavailable", "This installation does not include drills.");
     if (this.#running?.isScene) this.#endScene(this.#running);
     if (this.#running) throw new AdministrationError("conflict", "Another drill is running; wait for its verdict.");

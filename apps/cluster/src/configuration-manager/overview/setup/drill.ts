@@ -11,12 +11,12 @@ const POLL_MS = 100;
 export interface DrillParts {
   readonly database: Pick<ManagerDatabase, "answering">;
   readonly effects: { readonly requests: Pick<SystemRequests, "request"> };
-  readonly cluster: { readonly drills: boolean };
+  readonly cluster: { readonly drills: boolean; readonly drillsEnabled?: boolean };
 }
 
 /** Resolves with the request's ID once it can be reviewed. */
 export async function sendDrill({ database, effects, cluster }: DrillParts): Promise<string> {
-  if (!cluster.drills)
+  if (!cluster.drills && !cluster.drillsEnabled)
     throw new AdministrationError("refused", "This cluster was started with --no-drills, so drills are disabled.");
   const input = { note: "This is a drill.", sentAt: new Date().toISOString() };
   const reply = await effects.requests.request({ principal: DRILL_PRINCIPAL, operation: DRILL_OPERATION, input });

@@ -1,4 +1,5 @@
 /** Cluster-wide operations: status, nodes, settings and shutdown. */
+import { allowsDrills } from "../../../runtime/configuration/cluster-file.ts";
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import type { ContractJson } from "@redoubt/application";
@@ -141,7 +142,7 @@ export class ClusterView {
       strictPaper: cluster.strictPaper,
       application: { name: contract.name, version: cluster.application },
       clientUrl: `http://127.0.0.1:${portsOf(cluster.portBase).clientApi}`,
-      drillsAllowed: cluster.drills,
+      drillsAllowed: allowsDrills(cluster),
       sandbox: registry.nodes.flatMap(({ name }) => {
         const [first] = registry
           .of("execution-server")

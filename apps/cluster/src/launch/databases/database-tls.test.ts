@@ -3,10 +3,10 @@ import { join, relative } from "node:path";
 import { createAuthClient } from "@redoubt/database/auth";
 import { examineDatabase } from "@redoubt/database/examine";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
-import { makeTestFolder, removeTestFolder } from "../adapters/postgres/test-folders.ts";
-import { type DebianPostgres, startDebianPostgres } from "../adapters/testing/debian-postgres.ts";
-import { selfSigned } from "../adapters/testing/self-signed.ts";
-import { inheritedEnvironment, readDatabaseEnvironment } from "../env.ts";
+import { makeTestFolder, removeTestFolder } from "../../adapters/postgres/test-folders.ts";
+import { type DebianPostgres, startDebianPostgres } from "../../adapters/testing/debian-postgres.ts";
+import { selfSigned } from "../../adapters/testing/self-signed.ts";
+import { inheritedEnvironment, readDatabaseEnvironment } from "../../env.ts";
 
 const SLOW_START_MS = 120_000;
 const MISSING = "Debian's PostgreSQL is not installed (apt install postgresql)";

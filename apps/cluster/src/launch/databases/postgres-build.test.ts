@@ -4,9 +4,9 @@ import { DatabaseLoader, DatabaseMoment } from "@redoubt/database/dump";
 import { migrateDeploy, migrationsDirectory } from "@redoubt/database/migrate";
 import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { buildsInUse, type RunningPostgres, settleBuild, startPostgres } from "../adapters/postgres/index.ts";
-import { makeTestFolder, removeTestFolder } from "../adapters/postgres/test-folders.ts";
-import { dataLayout } from "../runtime/data-layout.ts";
+import { buildsInUse, type RunningPostgres, settleBuild, startPostgres } from "../../adapters/postgres/index.ts";
+import { makeTestFolder, removeTestFolder } from "../../adapters/postgres/test-folders.ts";
+import { dataLayout } from "../../runtime/data-layout.ts";
 import { warnAboutNpmBuild } from "./postgres-build.ts";
 
 /** Allows for the first installation of conda-forge's build. */

@@ -1,9 +1,9 @@
 /** The PostgreSQL build of a starting cluster: chosen before any server needs it, and reported to the operator. */
-import { buildsInUse, describeBuild, settleBuild } from "../adapters/postgres/index.ts";
-import { readPostgresEnvironment } from "../env.ts";
-import { dataLayout } from "../runtime/data-layout.ts";
-import { databasesOf, externalDatabases } from "../runtime/databases.ts";
-import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { buildsInUse, describeBuild, settleBuild } from "../../adapters/postgres/index.ts";
+import { readPostgresEnvironment } from "../../env.ts";
+import { dataLayout } from "../../runtime/data-layout.ts";
+import { databasesOf, externalDatabases } from "../../runtime/databases.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 
 type Report = (line: string) => void;
 

@@ -1,6 +1,6 @@
 import { migrateDeploy, migrationsDirectory, openMasterStore } from "@redoubt/database";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type DebianPostgres, startDebianPostgres } from "../adapters/testing/debian-postgres.ts";
+import { type DebianPostgres, startDebianPostgres } from "../../adapters/testing/debian-postgres.ts";
 import { checkAnswers, checkNames, checkReplacements } from "./external-databases.ts";
 
 const SLOW_START_MS = 120_000;

@@ -5,12 +5,12 @@
 import { mkdirSync } from "node:fs";
 import { examineDatabase, ignoredParameters, locationOf, placeOf, repairAuditTimes } from "@redoubt/database/examine";
 import { z } from "zod";
-import { RefusedError, UsageError } from "../runtime/command-errors.ts";
-import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
-import { dataLayout } from "../runtime/data-layout.ts";
-import { databasesOf, type ExternalDatabases, externalDatabases } from "../runtime/databases.ts";
-import { refuseManagerDatabase } from "./lost-parts.ts";
-import { writeSecret } from "./prepare.ts";
+import { RefusedError, UsageError } from "../../runtime/command-errors.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { dataLayout } from "../../runtime/data-layout.ts";
+import { databasesOf, type ExternalDatabases, externalDatabases } from "../../runtime/databases.ts";
+import { refuseManagerDatabase } from "../lost-parts.ts";
+import { writeSecret } from "../prepare.ts";
 
 const urlSchema = z.url({ protocol: /^postgres(ql)?$/ });
 

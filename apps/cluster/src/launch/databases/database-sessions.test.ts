@@ -5,8 +5,8 @@ import { DatabaseLoader, DatabaseMoment } from "@redoubt/database/dump";
 import { examineDatabase, repairAuditTimes } from "@redoubt/database/examine";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { type DebianPgBouncer, hasPgBouncer, startPgBouncer } from "../adapters/testing/debian-pgbouncer.ts";
-import { type DebianPostgres, PASSWORD, startDebianPostgres } from "../adapters/testing/debian-postgres.ts";
+import { type DebianPgBouncer, hasPgBouncer, startPgBouncer } from "../../adapters/testing/debian-pgbouncer.ts";
+import { type DebianPostgres, PASSWORD, startDebianPostgres } from "../../adapters/testing/debian-postgres.ts";
 
 const SLOW_START_MS = 120_000;
 const MISSING = "Debian's PostgreSQL or PgBouncer is not installed (apt install postgresql pgbouncer)";
