@@ -45,7 +45,7 @@ test("@long an e-mail address is verified, receives alerts, and unsubscribes by 
     await expect.poll(() => server.mails.length).toBe(2);
 
     const headers = (server.mails[1] ?? "").replace(/\n\s+/g, " ");
-    expect(headers).toMatch(/^List-Unsubscribe-Post: List-Unsubscribe=One-Click$/im);
+    expect(headers, "one-click needs HTTPS").not.toMatch(/^List-Unsubscribe-Post:/im);
     const link = /^List-Unsubscribe: <([^>]+)>$/im.exec(headers)?.[1] ?? "";
     const elsewhere = await browser.newPage({ storageState: { cookies: [], origins: [] } });
     await elsewhere.goto(link);

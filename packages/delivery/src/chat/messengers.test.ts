@@ -50,10 +50,12 @@ describe("an alert", () => {
     expect(JSON.stringify(requestOf(messenger, "Down", line).body)).toContain(line);
   });
 
-  test("asks Discord to confirm that the message was saved", () => {
+  test("asks Discord to confirm that the message was saved, in the version whose pauses count seconds", () => {
     const urlOf = (address: string) => messengerRequest("discord", address, alert("Down")).url;
-    expect(urlOf(ADDRESS.discord)).toBe(`${ADDRESS.discord}?wait=true`);
-    expect(urlOf(`${ADDRESS.discord}/slack?thread_id=7&wait=false`)).toBe(`${ADDRESS.discord}?thread_id=7&wait=true`);
+    const versioned = "https://discord.com/api/v10/webhooks/1/secret";
+    expect(urlOf(ADDRESS.discord)).toBe(`${versioned}?wait=true`);
+    expect(urlOf(versioned.replace("v10", "v6"))).toBe(`${versioned}?wait=true`);
+    expect(urlOf(`${ADDRESS.discord}/slack?thread_id=7&wait=false`)).toBe(`${versioned}?thread_id=7&wait=true`);
   });
 
   test.each([

@@ -143,10 +143,15 @@ export function telegramUrl(address: string): string {
   return url.href;
 }
 
-/** Without `wait=true` Discord reports success before it has saved the message. Its `/slack` variant takes another body. */
+/**
+ * Without `wait=true` Discord reports success before it has saved the message. Its `/slack` variant takes another body. A URL without
+ * a version reaches version 6, whose `Retry-After` counts milliseconds.
+ */
 export function discordUrl(address: string): string {
   const url = new URL(address);
-  url.pathname = url.pathname.replace(/\/(slack|github)\/?$/, "");
+  url.pathname = url.pathname
+    .replace(/\/(slack|github)\/?$/, "")
+    .replace(/\/api(\/v\d+)?\/webhooks\//, "/api/v10/webhooks/");
   url.searchParams.set("wait", "true");
   return url.href;
 }

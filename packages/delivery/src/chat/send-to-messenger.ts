@@ -16,7 +16,7 @@ export async function sendToMessenger(messenger: Messenger, address: string, ale
     (status) => status === GONE,
     ({ text }) => !FAILURE_IN_BODY.test(text),
   );
-  // Slack refuses a whole message for one block, for example over the button's URL. The text alone is still an alert.
+  // Slack refuses a whole message for one block. The text alone is still an alert.
   const isLayoutRefused = alert.layout && outcome.kind === "failed" && outcome.reply.includes("invalid_blocks");
   return isLayoutRefused ? sendToMessenger(messenger, address, { ...alert, layout: undefined }) : outcome;
 }

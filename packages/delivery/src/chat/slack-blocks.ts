@@ -14,16 +14,19 @@ function plain(text: string) {
   return { type: "plain_text", text: escaped.length > SECTION_MAX ? cut : escaped, emoji: false };
 }
 
+const link = ({ label, url }: Layout["button"]) => ({
+  type: "mrkdwn",
+  text: `<${escapeSlack(url)}|${escapeSlack(label)}>`,
+});
+
+/** The button becomes a link, because Slack marks a clicked button with a warning unless an app answers its callback. */
 export function slackBlocks({ badge, title, paragraphs, button, footer, links = [] }: Layout): unknown[] {
   const heading = plain(badge === undefined ? title : `[${badge}] ${title}`);
-  const smallPrint = [
-    ...(footer ? [plain(footer)] : []),
-    ...links.map(({ label, url }) => ({ type: "mrkdwn", text: `<${escapeSlack(url)}|${escapeSlack(label)}>` })),
-  ];
+  const smallPrint = [...(footer ? [plain(footer)] : []), ...links.map(link)];
   return [
     { type: heading.text.length > HEADER_MAX ? "section" : "header", text: heading },
     ...(paragraphs.length > 0 ? [{ type: "section", text: plain(paragraphs.join("\n")) }] : []),
-    { type: "actions", elements: [{ type: "button", action_id: "open", text: plain(button.label), url: button.url }] },
+    { type: "section", text: link(button) },
     ...(smallPrint.length > 0 ? [{ type: "context", elements: smallPrint }] : []),
   ];
 }

@@ -13,9 +13,12 @@ const ABOUT_OUR_SETTINGS = /\b5\.(1\.[78]|7\.\d+)\b|\bsender\b|\brelay(?! recipi
 /** Too large, or unreadable (RFC 3463, 3.3, 3.4 and 3.7). */
 const BAD_CONTENT = /\b5\.(2\.3|3\.4|6\.\d+)\b/;
 
-/** Exchange's 4.3.2 with the status 432, congestion (RFC 3463, 3.5), Gmail's 4.7.28, and the usual wordings. */
+/**
+ * Gmail's 421 4.7.0 and 4.7.28, Exchange's 432 4.3.2 and its "server busy" from 4.7.500 on, congestion (RFC 3463, 3.5), and the usual
+ * wordings.
+ */
 const THROTTLED =
-  /^432[ -]4\.3\.2\b|\b4\.(4\.5|7\.28)\b|too (many|much|fast)|rate.?limit|(rate|limit) exceeded|throttl|slow down/i;
+  /^421[ -]4\.7\.0\b.*try again later|^432[ -]4\.3\.2\b|\b4\.(4\.5|7\.28|7\.[5-8]\d\d)\b|too (many|much|fast|busy)|server busy|rate.?limit|\b(rate|limit)\b.*\bexceeded|exceeded\b.*\b(rate|limit)\b|throttl|slow down/is;
 /** A limit of one mailbox (RFC 3463, 3.3) is no reason to hold back the mail for others. */
 const ABOUT_ONE_MAILBOX = /\b4\.2\.\d+\b/;
 
@@ -32,10 +35,12 @@ function tlsMismatchOf(command: unknown, reply: string, message: string): string
 }
 
 export function outcomeOf(error: unknown): Outcome {
-  const { responseCode, response, message, command } = error as Partial<Record<string, unknown>>;
+  const { responseCode, response, message, command, rejected } = error as Partial<Record<string, unknown>>;
   const reply = String(response || message || error).slice(0, REPLY_MAX);
   const mismatch = tlsMismatchOf(command, reply, String(message));
   if (mismatch !== undefined) return { kind: "retry", reply: mismatch };
+  // nodemailer itself refuses the recipient, and would do so again.
+  if (command === "API" && Array.isArray(rejected)) return { kind: "failed", reply, refused: true };
   // An address such as sender@example.org is not part of the server's wording.
   const wording = reply.replace(/\S*@\S*/g, "");
   const isPermanent = typeof responseCode === "number" && responseCode >= 500 && !ABOUT_OUR_SETTINGS.test(wording);

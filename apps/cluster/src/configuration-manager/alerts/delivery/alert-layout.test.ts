@@ -47,14 +47,14 @@ async function postedToSlack(sentence: string, isRefused = false) {
   return posted;
 }
 
-test("Slack gets blocks of plain text with one button, and the text for notifications", async () => {
+test("Slack gets blocks of plain text with a link instead of a button, and the text for notifications", async () => {
   const [message] = await postedToSlack("Held: <!channel> *bold*");
   expect(message).toMatchObject({
     text: "Held: &lt;!channel&gt; *bold*",
     blocks: [
       { type: "header", text: { type: "plain_text", text: "[critical] Held: &lt;!channel&gt; *bold*", emoji: false } },
       { type: "section", text: { type: "plain_text", text: "Review it." } },
-      { type: "actions", elements: [{ type: "button", url: `${CONSOLE}/quarantine/ab12` }] },
+      { type: "section", text: { type: "mrkdwn", text: `<${CONSOLE}/quarantine/ab12|Review in the console>` } },
       { type: "context", elements: [{ type: "plain_text" }, { text: `<${CONSOLE}/incidents/7|Acknowledge>` }] },
     ],
   });

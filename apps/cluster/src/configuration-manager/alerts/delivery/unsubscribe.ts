@@ -14,7 +14,8 @@ export function unsubscribeUrl(consoleUrl: string, clusterKey: string, subscript
   return `${consoleUrl}/unsubscribe?${query}`;
 }
 
+/** One-click unsubscription requires HTTPS (RFC 8058, 3.1). Without it, a mail client opens the page. */
 export const unsubscribeHeaders = (url: string): Record<string, string> => ({
   "list-unsubscribe": `<${url}>`,
-  "list-unsubscribe-post": "List-Unsubscribe=One-Click",
+  ...(url.startsWith("https:") && { "list-unsubscribe-post": "List-Unsubscribe=One-Click" }),
 });

@@ -117,6 +117,10 @@ describe("a mail", () => {
     ["content", "432 4.3.2 STOREDRV.ClientSubmit", true],
     ["greeting", "421 4.7.0 Error: too many connections from 192.0.2.1", true],
     ["content", "454 Throttling failure: Maximum sending rate exceeded", true],
+    ["content", "421 4.4.2 Message submission rate for this client has exceeded the configured limit", true],
+    ["recipient", "451 4.7.500 Server busy. Please try again later", true],
+    ["greeting", "421 4.7.0 Try again later, closing connection. (EHLO)", true],
+    ["recipient", "450 4.7.1 Greylisted, try again later", false],
     ["recipient", "450 4.2.1 this user receives too many mails", false],
     ["greeting", "421 4.3.2 shutting down", false],
     ["content", "554 5.2.0 daily limit exceeded", false],
@@ -241,6 +245,15 @@ describe("an address", () => {
   test.each(["ada", "a@b, c@d", "a@b\r\nBcc: c@d", "Ada <a@b> <c@d>", "a b@c", "a@b..c"])("%j is refused", (given) => {
     expect(mailboxSchema.safeParse(given).error?.issues[0]?.message).toContain("expected an e-mail address");
   });
+
+  test.each([".ada@example.org", "ada\u200b@example.org", "ada@⑴.org"])(
+    "%j, which the mail library refuses, is refused and never retried",
+    async (to) => {
+      expect(mailboxSchema.safeParse(to).success).toBe(false);
+      const outcome = await sendMail(settingsOf((await listen()).port), { ...mail, to });
+      expect(outcome).toMatchObject({ kind: "failed", refused: true });
+    },
+  );
 });
 
 test("Debian's exim4 delivers a mail, and an unknown recipient is told apart from a relay rule", async ({ skip }) => {

@@ -32,7 +32,7 @@ test.each([
   ["matrix", "/#/!room:example.org?token", "GET /_matrix/client/v3/account/whoami", 401],
   ["matrix", "/#/!room:example.org?token", "GET /_matrix/client/v3/rooms/!room%3Aexample.org/joined_members", 403],
   ["telegram", "/bot1:abc/sendMessage?chat_id=-7", "GET /bot1:abc/getChat?chat_id=-7", 401],
-  ["discord", "/api/webhooks/1/abc/slack?thread_id=2", "GET /api/webhooks/1/abc", 404],
+  ["discord", "/api/webhooks/1/abc/slack?thread_id=2", "GET /api/v10/webhooks/1/abc", 404],
   ["alertmanager", "/", "POST /api/v2/alerts[]", 401],
 ] as const)("%s at %s fails when %s gets %i, and recovers", async (channel, address, refused, status) => {
   let isValid = false;
