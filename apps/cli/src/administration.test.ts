@@ -11,15 +11,19 @@ describe("a manager that crashes during a request", () => {
   let data: string;
   let manager: Server;
   let methods: (string | undefined)[];
+  let keys: unknown[];
 
   const answer = (request: IncomingMessage, response: ServerResponse): void => {
     methods.push(request.method);
+    keys.push(request.headers["idempotency-key"]);
+    const reply = { result: { data: { json: [] } } };
     if (methods.length === 1) request.socket.destroy();
-    else response.end(JSON.stringify([{ result: { data: { json: [] } } }]));
+    else response.end(JSON.stringify(request.method === "GET" ? [reply] : reply));
   };
 
   beforeEach(async () => {
     methods = [];
+    keys = [];
     manager = createServer(answer);
     await new Promise<void>((resolve) => manager.listen(0, "127.0.0.1", resolve));
     const url = `http://127.0.0.1:${(manager.address() as AddressInfo).port}`;
@@ -40,10 +44,18 @@ describe("a manager that crashes during a request", () => {
     expect(methods).toEqual(["GET", "GET"]);
   });
 
-  test("does not get a mutation again, because it may have taken effect", async () => {
-    const stopped = apiOf(data).degrees.stop.mutate({ changeId: "change-1" });
-    await expect(stopped).rejects.toThrow(/is not responding/);
-    expect(methods).toEqual(["POST"]);
+  test("gets a change again under the same idempotency key, and the next change under another", async () => {
+    const { degrees } = apiOf(data);
+    for (const changeId of ["change-1", "change-1"]) await degrees.stop.mutate({ changeId });
+    const [first, repeat, next] = keys;
+    expect(methods).toEqual(["POST", "POST", "POST"]);
+    expect(repeat).toBe(first);
+    expect(next).not.toBe(first);
+  });
+
+  test("may have made a change that it never answered", async () => {
+    rmSync(join(data, "run", "node-1.json"));
+    await expect(apiOf(data).degrees.stop.mutate({ changeId: "change-1" })).rejects.toThrow("may have taken effect");
   });
 
   test("is not waited for when the cluster is not running", async () => {

@@ -1,20 +1,22 @@
 /**
  * Typed client of the administration API. It retries during a manager failover and turns API errors into CLI errors.
  */
+import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { shellWord } from "@redoubt/shared";
-import { createTRPCClient, httpBatchLink, TRPCClientError } from "@trpc/client";
+import { createTRPCClient, httpBatchLink, httpLink, splitLink, TRPCClientError } from "@trpc/client";
 import superjson from "superjson";
 import { databaseRefusal, findCluster, isRunning } from "./data-folder.ts";
 import { CommandFailure } from "./failure.ts";
 import { authorityOf, originsOf, tokenOf } from "./remote/credentials.ts";
 import { currentConnection } from "./remote/options.ts";
-import { type Call, RemoteTransport } from "./remote/transport.ts";
+import { type Call, RemoteTransport, UNCONFIRMED } from "./remote/transport.ts";
 
 const REQUEST_LIMIT_MS = 60_000;
 const TAKEOVER_MS = 10_000;
 const TRY_AGAIN_MS = 100;
+const CONNECTION_FAILURES = ["ECONNREFUSED", "ECONNRESET", "EPIPE", "UND_ERR_SOCKET"];
 
 export type Administration = ReturnType<typeof createTRPCClient<AdministrationRouter>>;
 
@@ -27,10 +29,13 @@ export interface Access {
 }
 
 function connect({ send }: Access): Administration {
-  const link = httpBatchLink({
-    url: "/trpc",
-    transformer: superjson,
-    fetch: (path, init) => send(String(path), init as Call),
+  const fetch = (path: unknown, init: unknown): Promise<Response> => send(String(path), init as Call);
+  const options = { url: "/trpc", transformer: superjson, fetch };
+  const link = splitLink<AdministrationRouter>({
+    condition: ({ type }) => type === "mutation",
+    // The retries of `send` repeat the key, so the manager makes the change once.
+    true: httpLink({ ...options, headers: () => ({ "idempotency-key": randomUUID() }) }),
+    false: httpBatchLink(options),
   });
   return createTRPCClient<AdministrationRouter>({ links: [link] });
 }
@@ -38,21 +43,18 @@ function connect({ send }: Access): Administration {
 /** Retries, because nothing listens for a moment during a manager failover or restart. */
 async function fetchWithRetries(data: string, url: string, init: RequestInit): Promise<Response> {
   const startedAt = performance.now();
-  for (;;) {
+  for (let wasSent = false; ; ) {
     try {
       return await fetch(url, { ...init, signal: AbortSignal.timeout(REQUEST_LIMIT_MS) });
     } catch (error) {
       const isOver = performance.now() - startedAt > TAKEOVER_MS || !isRunning(data);
-      if (isOver || !mayRepeat(error, init.method)) throw error;
+      const { code = "" } = ((error as Error).cause ?? {}) as { code?: string };
+      wasSent ||= code !== "ECONNREFUSED";
+      if (isOver || !CONNECTION_FAILURES.includes(code))
+        throw wasSent && init.method === "POST" ? new Error(`${(error as Error).message}. ${UNCONFIRMED}`) : error;
     }
     await pause(TRY_AGAIN_MS);
   }
-}
-
-/** A refused connection had no effect. An interrupted call may have had one, so only reads are retried. */
-function mayRepeat(error: unknown, method = "GET"): boolean {
-  const { code } = ((error as Error).cause ?? {}) as { code?: string };
-  return code === "ECONNREFUSED" || (method === "GET" && (code === "ECONNRESET" || code === "UND_ERR_SOCKET"));
 }
 
 const withToken = (token: string, { method = "GET", headers, body }: Call = {}) => ({

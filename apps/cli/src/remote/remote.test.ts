@@ -91,12 +91,16 @@ test("plain HTTP is for loopback only", () => {
   expect(() => originsOf("a.example:7497")).toThrow("a URL such as");
 });
 
-test("an interrupted query goes to the next address, and an interrupted change does not", async () => {
+test.each(["GET", "POST"])("an interrupted %s goes to the next address", async (method) => {
   const [crashing, next] = [await serve((request) => request.socket.destroy()), await serveManager()];
-  const send = (method: string) => new RemoteTransport([crashing.url, next.url], undefined).send("/x", { method });
-  await expect(send("POST")).rejects.toThrow("may have taken effect");
-  expect(next.calls).toEqual([]);
-  expect((await send("GET")).status).toBe(200);
+  const answer = await new RemoteTransport([crashing.url, next.url], undefined).send("/x", { method });
+  expect(answer.status).toBe(200);
+});
+
+test("a change that no manager answers may have taken effect", async () => {
+  const crashing = await serve((request) => request.socket.destroy());
+  const sent = new RemoteTransport([crashing.url], undefined, 0).send("/x", { method: "POST" });
+  await expect(sent).rejects.toThrow("may have taken effect");
 });
 
 test("a redirect is not followed, and a port without TLS is named as such", async () => {

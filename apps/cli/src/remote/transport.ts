@@ -1,6 +1,7 @@
 /**
  * Sends requests to a remote cluster. Only the primary manager listens, so the addresses are tried in turn until one
- * answers or a failover has had time to finish. Redirects are never followed: they would take the token elsewhere.
+ * answers or a failover has had time to finish. A change is repeated like a query, because it carries an idempotency key.
+ * Redirects are never followed: they would take the token elsewhere.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { request as plainRequest } from "node:http";
@@ -18,6 +19,8 @@ export interface Call {
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly body?: string | undefined;
 }
+
+export const UNCONFIRMED = "The command may have taken effect; check before repeating it";
 
 const UNTRUSTED =
   "its certificate is not from a trusted authority; pass the authority's certificate with --ca-file (the cluster's own is ca/certificate.pem in the manager's data folder); see docs/operate/remote.md#the-command-line";
@@ -63,7 +66,7 @@ export class RemoteTransport {
   /** Rejects with a CommandFailure that names the cause for each address. */
   async send(path: string, call: Call): Promise<Response> {
     const limit = performance.now() + this.#failoverMs;
-    for (;;) {
+    for (let isUnconfirmed = false; ; ) {
       const failures: [string, Failed][] = [];
       for (const origin of this.#origins) {
         const result = await sendOnce(`${origin}${path}`, call, this.#authority);
@@ -71,14 +74,13 @@ export class RemoteTransport {
           this.#origins = [origin, ...this.#origins.filter((other) => other !== origin)];
           return result;
         }
-        if (result.wasSent && (call.method ?? "GET") !== "GET")
-          throw new CommandFailure(
-            `${origin}: ${result.cause}. The command may have taken effect; check before repeating it`,
-          );
+        isUnconfirmed ||= result.wasSent && call.method === "POST";
         failures.push([origin, result]);
       }
-      if (performance.now() > limit || failures.every(([, { isLasting }]) => isLasting))
-        throw new CommandFailure(failures.map(([origin, { cause }]) => `cannot use ${origin}: ${cause}`).join("\n"));
+      if (performance.now() > limit || failures.every(([, { isLasting }]) => isLasting)) {
+        const causes = failures.map(([origin, { cause }]) => `cannot use ${origin}: ${cause}`);
+        throw new CommandFailure([...causes, ...(isUnconfirmed ? [UNCONFIRMED] : [])].join("\n"));
+      }
       await pause(RETRY_MS);
     }
   }

@@ -21,6 +21,7 @@ import { ServerProcess } from "../runtime/server-process.ts";
 import { AuditLog } from "./access/audit/audit.ts";
 import { AuditHead } from "./access/audit/audit-head.ts";
 import { readRetiredKeys } from "./access/audit/retired-keys.ts";
+import { IdempotencyKeys } from "./access/idempotency/idempotency-keys.ts";
 import { LogInAudit } from "./access/people/log-in-audit.ts";
 import { People } from "./access/people/people.ts";
 import { ConsoleSessions } from "./access/people/sessions.ts";
@@ -49,6 +50,7 @@ import { type ApiParts, administrationRouter, administrationRoutes } from "./rou
 import { ManagerDatabase, type ManagerStorage } from "./storage/database.ts";
 import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
 import { LeaderLock } from "./storage/leader-lock.ts";
+import { secretOf } from "./storage/secret-settings.ts";
 
 const HOST = "127.0.0.1";
 /** A primary that is unresponsive for this long is replaced. Longer than the pause during a backup. */
@@ -249,6 +251,7 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
     routes: administrationRoutes(manager, parts),
     upload: bundleUpload,
     audit,
+    idempotencyKeys: new IdempotencyKeys(manager.database, secretOf(join(layout.secrets, "webhook-key"))),
     apiTokens: tokens,
     feed,
     pseudonyms: manager.pseudonyms,

@@ -2,10 +2,11 @@
 /** One subscription layer for the whole console: the query cache, the tRPC client and the feed, joined. */
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { QueryClientProvider } from "@tanstack/react-query";
-import { createTRPCClient, httpBatchLink, splitLink } from "@trpc/client";
+import { createTRPCClient, httpBatchLink, httpLink, splitLink } from "@trpc/client";
 import { createContext, type ReactNode, useContext, useEffect, useState, useSyncExternalStore } from "react";
 import { LiveConnection, type LiveStart, type LiveState } from "./connection";
 import { batchedInvalidation, touchedBy, touchedByTraffic } from "./invalidation";
+import { ignoreSecondClicks, keyedFetch } from "./one-effect";
 import { makeQueryClient } from "./query-client";
 import { TRPCProvider } from "./trpc";
 import { wireFormat } from "./wire-format";
@@ -22,6 +23,7 @@ export interface LiveProviderProps {
 export function LiveProvider({ initial, children }: LiveProviderProps) {
   const [{ queryClient, trpcClient, connection }] = useState(() => wire(initial));
   useEffect(() => connection.start(), [connection]);
+  useEffect(() => ignoreSecondClicks(window, queryClient.getMutationCache()), [queryClient]);
   return (
     <QueryClientProvider client={queryClient}>
       <TRPCProvider trpcClient={trpcClient} queryClient={queryClient}>
@@ -35,8 +37,14 @@ function wire(initial: LiveProviderProps["initial"]) {
   const queryClient = makeQueryClient();
   const batches = () => httpBatchLink({ url: "/api/trpc", transformer: wireFormat, maxURLLength: urlLengthMax });
   const trpcClient = createTRPCClient<AdministrationRouter>({
-    // A batch is as slow as its slowest query, and the status matters most when others hang.
-    links: [splitLink({ condition: ({ path }) => path === "cluster.status", true: batches(), false: batches() })],
+    links: [
+      splitLink({
+        condition: ({ type }) => type === "mutation",
+        true: httpLink({ url: "/api/trpc", transformer: wireFormat, fetch: keyedFetch() }),
+        // A batch is as slow as its slowest query, and the status matters most when others hang.
+        false: splitLink({ condition: ({ path }) => path === "cluster.status", true: batches(), false: batches() }),
+      }),
+    ],
   });
   const refresh = batchedInvalidation(queryClient);
   const connection = new LiveConnection(initial, {

@@ -10,6 +10,7 @@ import { DegreeRepository } from "./degrees.ts";
 import { FailureRepository } from "./failures.ts";
 import { FeedRepository } from "./feed.ts";
 import { HealthFigureRepository } from "./health-figures.ts";
+import { IdempotencyKeyRepository } from "./idempotency-keys.ts";
 import { IncidentGroupRepository } from "./incident-groups.ts";
 import { IncidentRepository } from "./incidents.ts";
 import { OutboxRepository } from "./outbox.ts";
@@ -34,6 +35,7 @@ export interface ManagerStore {
   readonly failures: FailureRepository;
   readonly feed: FeedRepository;
   readonly healthFigures: HealthFigureRepository;
+  readonly idempotencyKeys: IdempotencyKeyRepository;
   readonly incidentGroups: IncidentGroupRepository;
   readonly incidents: IncidentRepository;
   readonly outbox: OutboxRepository;
@@ -61,6 +63,7 @@ export function openManagerStore(url: string): ManagerStore {
     failures: new FailureRepository(client),
     feed: new FeedRepository(client),
     healthFigures: new HealthFigureRepository(client),
+    idempotencyKeys: new IdempotencyKeyRepository(client),
     incidentGroups: new IncidentGroupRepository(client),
     incidents: new IncidentRepository(client),
     outbox: new OutboxRepository(client),

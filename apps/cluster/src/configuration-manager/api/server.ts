@@ -18,6 +18,7 @@ import {
   withSessionCheck,
 } from "./authentication.ts";
 import type { EventFeed, SessionDirectory } from "./feed.ts";
+import { ADMINISTRATION_KEY_LENGTH_MAX, type Idempotency, type IdempotencyKeyStore } from "./idempotency.ts";
 import { attachLive } from "./live.ts";
 import { isAllowed, type Permission } from "./permissions.ts";
 import type { Translation } from "./pseudonyms.ts";
@@ -40,6 +41,7 @@ export interface AdministrationServerOptions {
   /** The one procedure that accepts a large body, and only from callers with the permission. */
   upload: { procedure: string; permission: Permission; lengthMax: number };
   audit: AuditTrail;
+  idempotencyKeys: IdempotencyKeyStore;
   apiTokens: ApiTokenDirectory;
   feed: EventFeed;
   pseudonyms?: Translation;
@@ -77,7 +79,7 @@ export async function startAdministrationServer(options: AdministrationServerOpt
       router,
       basePath: "/trpc/",
       maxBodySize,
-      async createContext({ req, info }): Promise<AdministrationContext> {
+      async createContext({ req, res, info }): Promise<AdministrationContext> {
         if (!info.calls.every(({ path }) => ALWAYS_SHOWN.includes(path)) && !(await opening.soon()))
           throw new TRPCError({
             code: "SERVICE_UNAVAILABLE",
@@ -90,7 +92,8 @@ export async function startAdministrationServer(options: AdministrationServerOpt
         const refused = session === null ? apiTokenIn(req.headers.authorization) : undefined;
         if (refused !== undefined)
           throw new TRPCError({ code: "UNAUTHORIZED", message: await apiTokens.whyRefused(refused) });
-        return { actor: session?.actor ?? null, audit, pseudonyms: options.pseudonyms };
+        const idempotency = idempotencyOf(req, res, info.calls.length, options.idempotencyKeys);
+        return { actor: session?.actor ?? null, audit, pseudonyms: options.pseudonyms, idempotency };
       },
       onError({ error }) {
         if (error.code === "INTERNAL_SERVER_ERROR") options.onFault(error.cause ?? error);
@@ -128,6 +131,22 @@ export async function startAdministrationServer(options: AdministrationServerOpt
       await live.close();
     },
   };
+}
+
+function idempotencyOf(
+  { method, headers }: IncomingMessage,
+  response: ServerResponse,
+  calls: number,
+  store: IdempotencyKeyStore,
+): Idempotency | undefined {
+  const key = headers["idempotency-key"];
+  if (key === undefined || method !== "POST") return undefined;
+  const refusal = (expected: string) =>
+    new TRPCError({ code: "BAD_REQUEST", message: `Idempotency-Key: expected ${expected}` });
+  if (typeof key !== "string" || !/^[!-~]+$/.test(key) || key.length > ADMINISTRATION_KEY_LENGTH_MAX)
+    throw refusal(`1 to ${ADMINISTRATION_KEY_LENGTH_MAX} visible ASCII characters`);
+  if (calls > 1) throw refusal("one change for each key, not a batch");
+  return { key, store, onOutcome: (isReplayed) => response.setHeader("idempotent-replayed", String(isReplayed)) };
 }
 
 function watchOpening(opened: Promise<void>) {

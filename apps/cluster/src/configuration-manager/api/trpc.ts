@@ -2,7 +2,8 @@
  * The tRPC foundation of the administration interface: every procedure is built from `read` or `change`, and both check the
  * permission first, so there is no way to write one that forgets to. `change` records the request in the audit log after its input
  * was found valid and before the procedure's own code runs (I12); when the entry cannot be written, nothing happens.
- * The outcome is added to the entry before the caller gets the answer.
+ * The outcome is added to the entry before the caller gets the answer. A change that is repeated with its idempotency key
+ * gets that answer again, and leaves no second entry.
  */
 import { initTRPC, TRPCError } from "@trpc/server";
 import superjson from "superjson";
@@ -16,6 +17,7 @@ import {
   completionOf,
 } from "./actor.ts";
 import { type FieldAtFault, fieldsAtFault } from "./field-errors.ts";
+import type { ChangeOutcome, Idempotency } from "./idempotency.ts";
 import { deniedToTokens, isAllowed, type Permission, permissions } from "./permissions.ts";
 import { type Translation, VERBATIM } from "./pseudonyms.ts";
 
@@ -25,6 +27,7 @@ export interface AdministrationContext {
   audit: AuditTrail;
   /** Absent for the manager's own calls. */
   pseudonyms?: Translation | undefined;
+  idempotency?: Idempotency | undefined;
 }
 
 export interface ProcedureMeta {
@@ -51,12 +54,23 @@ const t = initTRPC
     transformer: superjson,
     isDev: false,
     errorFormatter({ shape, error }) {
-      const fields = fieldsAtFault(error.cause);
+      const fields = error.cause instanceof ReplayedFailure ? error.cause.fields : fieldsAtFault(error.cause);
       const { stack: _stack, ...data } = shape.data;
       const message = describe(error, fields);
       return { ...shape, message, data: { ...data, fields } };
     },
   });
+
+type Failure = Extract<ChangeOutcome, { ok: false }>;
+
+/** The failure of an earlier call with the same idempotency key. */
+class ReplayedFailure extends Error {
+  readonly fields: FieldAtFault[];
+  constructor({ message, fields }: Failure) {
+    super(message);
+    this.fields = [...fields];
+  }
+}
 
 function describe(error: TRPCError, fields: FieldAtFault[]): string {
   if (error.cause instanceof ZodError) return fields.map(({ field, expected }) => `${field}: ${expected}`).join("; ");
@@ -110,6 +124,29 @@ const pseudonymise = t.middleware(async ({ ctx, path, getRawInput, next }) => {
   return result;
 });
 
+function failureOf(error: TRPCError): Failure {
+  const { cause } = error;
+  const fields = fieldsAtFault(cause);
+  if (cause instanceof AdministrationError)
+    return { ok: false, code: trpcCodes[cause.code], message: cause.message, fields };
+  return { ok: false, code: error.code, message: describe(error, fields), fields };
+}
+
+/** Every change has it. A `read` that stores something, such as a plan, adds it. */
+export const runOnce = t.middleware(async ({ ctx: { actor, idempotency }, path, getRawInput, next }) => {
+  if (actor === null || idempotency === undefined) return next();
+  let own: Awaited<ReturnType<typeof next<object>>> | undefined;
+  const { key, store } = idempotency;
+  const outcome = await store.once({ actor, key, path, input: await getRawInput() }, async () => {
+    own = await next();
+    return own.ok ? { ok: true, data: own.data } : failureOf(own.error);
+  });
+  idempotency.onOutcome(own === undefined);
+  // tRPC has no constructor for the result of a middleware that does not call the next one.
+  if (own || outcome.ok) return own ?? (outcome as NonNullable<typeof own>);
+  throw new TRPCError({ code: outcome.code, message: outcome.message, cause: new ReplayedFailure(outcome) });
+});
+
 const guarded = t.procedure.use(translateFailures).use(pseudonymise).use(authorise);
 
 /** A procedure that changes nothing. */
@@ -139,7 +176,7 @@ function completionOfAnswer(answer: unknown): AuditCompletion {
   return { outcome: state === "failed" ? "failed" : "unknown", error: `The message is ${String(state)}.` };
 }
 
-/** A procedure that changes something: authorised, input checked, audited, and only then run. */
+/** A procedure that changes something: authorised, input checked, deduplicated, audited, and only then run. */
 export function change<Schema extends ZodType>(
   permission: Permission,
   schema: Schema,
@@ -148,6 +185,7 @@ export function change<Schema extends ZodType>(
   return guarded
     .meta({ permission, audited: true })
     .input(schema)
+    .use(runOnce)
     .use(async ({ ctx, input, path, next }) => {
       const { action = path, subject, reason = null, summary } = await describeChange(input as Schema["_output"]);
       const translation = translationOf(ctx, path);

@@ -30,6 +30,7 @@ export function usePlanning() {
   const [plan, setPlan] = useState<DegreePlan>();
   const planning = useMutation({
     mutationFn: (request: ReturnType<typeof requestFor>) => degrees.preview.query(request),
+    meta: { changesNothing: true },
   });
   const onSettled = () =>
     Promise.all(

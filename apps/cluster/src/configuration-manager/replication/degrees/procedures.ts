@@ -1,7 +1,7 @@
 /** Replication degrees: show, preview, save a plan, apply a saved plan, stop a change, and plan a rollback. */
 import { z } from "zod";
 import { componentInput, identifierInput } from "../../api/inputs.ts";
-import { change, read } from "../../api/trpc.ts";
+import { change, read, runOnce } from "../../api/trpc.ts";
 import type { DegreeAdvice } from "./degree-advice.ts";
 import { componentTitle } from "./degree-answers.ts";
 import type { Degrees } from "./degrees.ts";
@@ -30,6 +30,7 @@ export const degreeProcedures = (advice: DegreeAdvice, degrees: Degrees) => ({
     .query(({ input }) => degrees.preview(input)),
   plan: read("degree.plan")
     .input(planInput)
+    .use(runOnce)
     .mutation(({ ctx, input }) => degrees.plan(input, ctx.actor)),
   applyPlan: change("degree.apply", applyInput, async ({ planId }) => ({
     subject: planId,
@@ -41,5 +42,6 @@ export const degreeProcedures = (advice: DegreeAdvice, degrees: Degrees) => ({
   })).mutation(({ ctx, input }) => degrees.stop(input.changeId, ctx.actor)),
   rollback: read("degree.plan")
     .input(changeInput)
+    .use(runOnce)
     .mutation(({ ctx, input }) => degrees.rollback(input.changeId, ctx.actor)),
 });
