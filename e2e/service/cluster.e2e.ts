@@ -7,7 +7,7 @@ import { checkEndedCertificates } from "./certificates-check.ts";
 import { checkCommands } from "./command-checks.ts";
 import { checkContract } from "./contract-checks.ts";
 import { checkDrills } from "./drill-checks.ts";
-import { checkKillsUnderLoad, checkPowerCut } from "./fault-checks.ts";
+import { checkBusyManager, checkKillsUnderLoad, checkPowerCut } from "./fault-checks.ts";
 import { checkForensics } from "./forensics-check.ts";
 import { checkMasters, checkStatus, checkVersions } from "./state-checks.ts";
 
@@ -32,6 +32,7 @@ const killed = checkKillsUnderLoad(cluster, caller, [
 ]);
 checkMasters(cluster, "after the kills", [killed]);
 checkDrills(cluster, ["A1", "A4", "A12", "F1", "F2"]);
+checkBusyManager(cluster);
 checkEndedCertificates(cluster, caller);
 const restarted = checkPowerCut(cluster, caller, []);
 checkForensics(cluster, "after the power cut", [attacked, restarted], { status: "invalid" });

@@ -1,8 +1,9 @@
 /** Processes are killed under load. Afterwards every request has its reply and the sum of balances is exact. */
 import { strict as assert } from "node:assert";
+import { setTimeout as pause } from "node:timers/promises";
 import { expect } from "vitest";
 import type { Server } from "../harness/cluster.ts";
-import type { Caller } from "../harness/http.ts";
+import { type Caller, send } from "../harness/http.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
 import { after, check, step } from "../harness/suite.ts";
 import { type Asked, assertAnswered, deposited, Load, repeatedCount, sumOfBalances } from "../load/bank.ts";
@@ -32,6 +33,20 @@ const startLoad = (caller: Caller, depositsOnly: boolean) =>
     const load = new Load(caller, { ...CUSTOMERS, ratePerSecond: RATE_PER_SECOND, depositsOnly });
     await load.answers(CALM_ANSWERS);
     return { before, load };
+  });
+
+export const checkBusyManager = (cluster: LocalCluster) =>
+  check("a call through the console is answered by a manager that could not run for seconds", async () => {
+    const { token } = await cluster.api.tokens.create.mutate({ name: "busy-manager", role: "viewer" });
+    const { pid } = await cluster.server(({ component }) => component === "configuration-manager");
+    const status = async (): Promise<number> =>
+      (await send({ url: cluster.access.url, key: token }, "/api/trpc/cluster.status", { method: "GET" })).status;
+    // It leaves an idle connection from the console to the manager.
+    await expect.poll(() => status().catch(String), { timeout: REPLACED_LIMIT_MS }).toBe(200);
+    process.kill(pid, "SIGSTOP");
+    // Longer than Node's default for idle connections, whose timer then fires before the call is read.
+    const [answer] = await Promise.all([status(), pause(7_000).then(() => process.kill(pid, "SIGCONT"))]);
+    expect(answer).toBe(200);
   });
 
 export function checkKillsUnderLoad(cluster: LocalCluster, caller: Caller, names: (keyof typeof targets)[]) {

@@ -79,6 +79,8 @@ function runConsole(): void {
       NEXT_TELEMETRY_DISABLED: "1",
       PORT: settings.port ?? "",
       HOSTNAME: "127.0.0.1",
+      // Longer than the usual proxies keep an idle connection, so that they close it first.
+      KEEP_ALIVE_TIMEOUT: "125000",
       AUTH_DATABASE_URL: database.url(),
       ...authSecrets(),
       BETTER_AUTH_URL: `http://127.0.0.1:${settings.port}`,

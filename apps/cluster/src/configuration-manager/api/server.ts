@@ -107,7 +107,9 @@ export async function startAdministrationServer(options: AdministrationServerOpt
     (session !== null && isAllowed(session.actor.role, upload.permission) ? large : ordinary)(request, response);
   };
   const http = createServer(
-    { requestTimeout: 60_000, headersTimeout: 10_000 },
+    // Only callers close idle connections. The console's proxy keeps them for ever, and a busy manager would close one
+    // whose next call it has not read yet.
+    { requestTimeout: 60_000, headersTimeout: 10_000, keepAliveTimeout: 0 },
     answer(trpc, opening.isOver, routes, authenticate),
   );
   const live = attachLive(http, {

@@ -26,7 +26,8 @@ export function respond(response: ServerResponse, status: number, text: string):
 export function forward(request: IncomingMessage, response: ServerResponse, target: Target): void {
   const { name, port, path } = target;
   const headers = endToEnd(target.headers);
-  const upstream = send({ host: HOST, port, path, method: request.method, headers }, (answer) => {
+  // A pooled connection may be closed by a busy target just as it is reused.
+  const upstream = send({ host: HOST, port, path, method: request.method, headers, agent: false }, (answer) => {
     // Node chooses the framing for the caller's HTTP version.
     const { "transfer-encoding": _framing, ...answered } = endToEnd(answer.headers);
     response.writeHead(answer.statusCode ?? 502, answered);

@@ -66,6 +66,10 @@ test.each([
   expect(await get(path, { authorization: `Bearer ${token}` })).toMatchObject(expected);
 });
 
+test("no connection to a target is kept, because the target might close it as it is reused", async () => {
+  expect((await get("/login")).headers.connection).toBe("close");
+});
+
 test("the console learns the peer's address, and a foreign origin stays foreign", async () => {
   const own = await get("/login", { origin, "x-forwarded-for": "192.0.2.1", "x-forwarded-proto": "http" });
   expect(own.headers).toMatchObject({

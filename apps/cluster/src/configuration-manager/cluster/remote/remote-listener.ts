@@ -51,6 +51,7 @@ export async function openRemoteListener(options: RemoteListenerOptions): Promis
   });
   server.maxConnections = REMOTE_CONNECTIONS_MAX;
   server.timeout = IDLE_MS;
+  server.keepAliveTimeout = IDLE_MS;
   server.on("upgrade", (request, socket, head) => {
     socket.on("error", () => socket.destroy());
     if (/^\/live[/?]/.test(request.url ?? "")) forwardUpgrade(socket, head, consoleTarget(options, request));

@@ -1,8 +1,8 @@
 import type { Locator, Page } from "@playwright/test";
-import type { LocalCluster } from "../harness/local-cluster.ts";
-import { send } from "../harness/http.ts";
-import { openLive } from "../support/log-in.ts";
-import { expect, test } from "../support/test.ts";
+import type { LocalCluster } from "../../harness/local-cluster.ts";
+import { send } from "../../harness/http.ts";
+import { openLive } from "../../support/log-in.ts";
+import { expect, test } from "../../support/test.ts";
 
 const presses: Record<string, (button: Locator, page: Page, cluster: LocalCluster) => Promise<unknown>> = {
   "a double click": (button) => button.dblclick(),
@@ -30,19 +30,3 @@ for (const [index, [name, press]] of Object.entries(presses).entries())
     const { entries } = await cluster.api.audit.list.query({ action: "clients.rotate", text: client });
     expect(entries).toHaveLength(1);
   });
-
-test("a call is answered by a manager that was too busy to run for seconds", async ({ page, cluster }) => {
-  const status = async () => (await page.request.get("/api/trpc/cluster.status")).status();
-  const { pid } = await cluster.server(({ component }) => component === "configuration-manager");
-  // It leaves an idle connection from the console to the manager.
-  expect(await status()).toBe(200);
-  process.kill(pid, "SIGSTOP");
-  const answer = status();
-  try {
-    // Longer than Node's default for idle connections, whose timer then fires before the call is read.
-    await page.waitForTimeout(7_000);
-  } finally {
-    process.kill(pid, "SIGCONT");
-  }
-  expect(await answer).toBe(200);
-});

@@ -1,6 +1,6 @@
-import { logIn } from "../support/log-in.ts";
-import { openOtherAddress } from "../support/other-address.ts";
-import { expect, expectAccessible, test } from "../support/test.ts";
+import { logIn } from "../../support/log-in.ts";
+import { openOtherAddress } from "../../support/other-address.ts";
+import { expect, expectAccessible, test } from "../../support/test.ts";
 
 const CLIENT = "203.0.113.7";
 
