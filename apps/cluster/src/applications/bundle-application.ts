@@ -11,6 +11,7 @@ import { fileURLToPath } from "node:url";
 import { type ContractJson, type ContractProblem, problemLine } from "@redoubt/application";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
+import { acceptanceCodeOf } from "./trusted-code/acceptance-code.ts";
 import { openBundle } from "./bundle-access.ts";
 import { bundleEntry } from "./bundle-entry.ts";
 import { evaluateContract, evaluateExecution } from "./evaluate-contract.ts";
@@ -64,12 +65,14 @@ async function bundleInto(
   version: number | undefined,
 ): Promise<Result<Bundled, BundleProblems>> {
   const noHandlers = existsSync(join(source, "execution.ts")) ? undefined : "export default {};";
-  const [execution, acceptance] = await Promise.all([
+  const [execution, acceptance, own] = await Promise.all([
     bundleEntry({ folder: source, entry: "execution.ts", contents: noHandlers, rules: "any", isMapped: true }),
     bundleEntry({ folder: source, entry: "acceptance.ts", rules: "acceptance", isMapped: true }),
+    bundleEntry({ folder: source, entry: "acceptance.ts", rules: "acceptance", withoutPackages: true }),
   ]);
   if (!execution.ok || !acceptance.ok)
     return fail([...(execution.ok ? [] : execution.error), ...(acceptance.ok ? [] : acceptance.error)]);
+  if (!own.ok) return own;
   const evaluated = await evaluateContract(source, work);
   if (!evaluated.ok) return evaluated;
   const contract = {
@@ -79,6 +82,7 @@ async function bundleInto(
     buildsIndexes: true,
     dropsUnknownFields: true,
     verifiesFailures: true,
+    acceptanceCode: acceptanceCodeOf(own.value, evaluated.value),
   };
   const unservable = await keptStep("serving", JSON.stringify(evaluated.value), () => servingProblems(contract));
   if (unservable.length > 0) return fail(unservable);

@@ -36,6 +36,8 @@ export interface BundleEntry {
   readonly isMapped?: boolean;
   /** Redoubt's own code for an execution worker, which must start quickly. */
   readonly isWorker?: boolean;
+  /** Only the application's own code, for analysis. */
+  readonly withoutPackages?: boolean;
 }
 
 type Problems = readonly ContractProblem[];
@@ -111,7 +113,7 @@ async function buildWith(
     plugins: [
       ...(entry.rules !== "acceptance" ? [] : [foreignImports(entry.folder)]),
       ...(entry.isWorker ? [directBuiltins, withoutJsonSchemas] : []),
-      platformPackages,
+      entry.withoutPackages ? externalPackages : platformPackages,
       ...plugins,
       ...(entry.rules === "contract" ? [] : [leanContract(entry.folder)]),
     ],
@@ -144,6 +146,11 @@ const foreignImports = (folder: string): Plugin => ({
     });
   },
 });
+
+const externalPackages: Plugin = {
+  name: "external-packages",
+  setup: ({ onResolve }) => onResolve({ filter: ALLOWED_PACKAGES }, ({ path }) => ({ path, external: true })),
+};
 
 /** Importing one of Node's modules reads all its exports, which loads its lazy parts, such as Web Crypto. */
 const directBuiltins: Plugin = {

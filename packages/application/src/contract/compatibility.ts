@@ -10,6 +10,7 @@ import { isIndexObject } from "../data/names.ts";
 import { compareEffects } from "../effects/compare-effects.ts";
 import { isOutboxType } from "../effects/outbox.ts";
 import { compareConflicts } from "../invariants/on-conflict.ts";
+import { compareLookups } from "../policies/compile-lookups.ts";
 import { compareUsers, withoutAccounts } from "../users/compare-users.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import { type Consent, consentTo } from "./consent.ts";
@@ -71,6 +72,7 @@ export function compareContracts(
   }
   compareHttp(before, after, isInUse, note);
   compareConflicts(before, after, note);
+  compareLookups(before, after, problem);
   compareEffects(before, after, problem, note);
   compareUsers(before, after, problem, note);
   const known = new Set(before.genesis.map(({ object }) => object));

@@ -195,6 +195,8 @@ export interface ObjectContract extends InvariantsContract {
   readonly lookups?: Readonly<Record<string, string>>;
   /** Added by the bundler. */
   readonly policy?: PolicyContract;
+  /** Added by the bundler: a field that an upgrade changes, although lookups or references read it as it is stored. */
+  readonly movedReference?: { readonly version: number; readonly field: string };
   /** Its objects are in the one object cluster that queries and references can reach. */
   readonly linked?: true;
   /** Its keys may contain any string, escaped. Keys of linked types always may. */
@@ -253,6 +255,13 @@ export interface ContractJson {
   readonly across?: Readonly<Record<string, readonly string[]>>;
   /** Added by the bundler: by name, a digest of the text of each. */
   readonly acrossDigests?: Readonly<Record<string, string>>;
+  /** Added by the bundler, from the code of acceptance.ts and its helpers. */
+  readonly acceptanceCode?: {
+    /** Its strings and numbers, if a policy has to decide a count or a total. */
+    readonly literals?: readonly (string | number)[];
+    /** The functions that are async or use promises. */
+    readonly asynchronous: readonly { readonly file: string; readonly name: string }[];
+  };
   /** In a bundle that the manager derived: the hash of the uploaded one (ADR 0046). */
   readonly source?: string;
   /** Only in the bundle that carries out a change of indexes: the number of that build. */

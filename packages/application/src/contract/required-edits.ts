@@ -3,9 +3,10 @@
  * deployed. If it is deployed already, it keeps serving, and an incident lists the edits. So each rule reads only the bundled
  * contract, which may come from an earlier release, and its message shows the edit.
  */
+import { ruleEdits } from "../policies/rule-edits.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson } from "./contract-json.ts";
 
-const RULES: readonly ((contract: ContractJson) => ContractProblem[])[] = [];
+const RULES: readonly ((contract: ContractJson) => ContractProblem[])[] = [ruleEdits];
 
 export const requiredEdits = (contract: ContractJson): ContractProblem[] => RULES.flatMap((rule) => rule(contract));

@@ -1,6 +1,6 @@
 /**
  * Tries each upgrade function on sample objects, to find the indexed fields that it changes: a deployment indexes those again.
- * References see objects as they are stored, so an upgrade must leave their fields alone. Samples cannot prove that a function
+ * References and lookups see objects as they are stored, so an upgrade must leave their fields alone. Samples cannot prove that a function
  * is harmless, so `valueNow` also checks every real object.
  */
 import { canonicalJson, fail, ok, type Result } from "@redoubt/shared";
@@ -9,10 +9,12 @@ import type { ContractJson, JsonSchema, ObjectContract } from "../contract/contr
 import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../contract/http-contract.ts";
 import type { PathStep } from "../contract/template.ts";
 import { stepOf } from "../contract/upgrades.ts";
+import { lookupPathsInto } from "../policies/compile-lookups.ts";
 import { literalsOf } from "./compare-data.ts";
 import { differsIn, indexedFields } from "./indexes/index-entries.ts";
-import { fieldsOf, valuesAt } from "./paths.ts";
-import { planOf } from "./plan.ts";
+import { valuesAt } from "./paths.ts";
+import { planOf, type Step } from "./plan.ts";
+import { type Path, pathsOf, setPathsOf } from "../policies/step-paths.ts";
 
 /** Strings and numbers that are taken from an application's source. */
 const WORDS_MAX = 3_000;
@@ -48,11 +50,18 @@ export function checkUpgrades(
   const objects = { ...contract.objects };
   for (const type of Object.values(contract.objects)) {
     const upgradedFields = { ...type.upgradedFields };
-    const references = referencesOf(contract, type);
+    const references = referencesOf(contract, type, pathsOf);
+    const lookups = [...lookupPathsInto(contract, type), ...referencesOf(contract, type, setPathsOf)];
+    let movedReference: ObjectContract["movedReference"];
     for (let version = 2; version <= type.version; version++) {
       const step = stepOf(upgrades, type.type, version);
-      if (!step || indexedFields(type).length + references.length === 0) continue;
-      const { fields, reference } = findChanges(type, references, step, samplesIn(`${String(step)}\n${source}`));
+      if (!step || indexedFields(type).length + references.length + lookups.length === 0) continue;
+      const samples = samplesIn(`${String(step)}\n${source}`);
+      const { fields, reference } = findChanges(type, references, step, samples);
+      const moved =
+        (lookups.length > 0 ? findChanges(type, lookups, step, samples).reference : undefined) ??
+        filledIn(type, [...references, ...lookups], step, samples);
+      if (moved !== undefined) movedReference ??= { version, field: moved };
       if (fields.length > 0) upgradedFields[version] ??= fields;
       if (reference !== undefined)
         problems.push({
@@ -62,6 +71,7 @@ export function checkUpgrades(
         });
     }
     if (Object.keys(upgradedFields).length > 0) objects[type.type] = { ...type, upgradedFields };
+    if (movedReference) objects[type.type] = { ...type, ...objects[type.type], movedReference };
   }
   return problems.length > 0 ? fail(problems) : ok({ ...contract, objects });
 }
@@ -92,17 +102,29 @@ function samplesIn(source: string): Samples {
   };
 }
 
-/** The paths into objects of this type that access lists follow. */
-function referencesOf(contract: ContractJson, type: ObjectContract): (readonly PathStep[])[] {
+/** Those of the paths in access lists that lead into objects of this type. */
+function referencesOf(contract: ContractJson, type: ObjectContract, pathsIn: (step: Step) => Path[]): Path[] {
   return Object.values(contract.operations).flatMap((operation) => {
     const steps = operation.scoped ? planOf(contract, operation).steps : [];
     const results = steps.filter((step) => step.type === type && !step.entry.distinct).map(({ entry }) => entry.as);
-    const paths = steps.flatMap(({ template, where, expressions: { min, max } }) => [
-      ...(template ? fieldsOf(template) : []),
-      ...[min, max, ...where.map(([, value]) => value)].flatMap((each) => ("steps" in each ? [each.steps] : [])),
-    ]);
-    return paths.filter(([root]) => results.includes(root?.name)).map((path) => path.slice(1));
+    return steps.flatMap(pathsIn).flatMap(([root, ...path]) => (results.includes(root?.name) ? [path] : []));
   });
+}
+
+/** A reference that the step takes from a field of an older schema if it is missing, as `{ org: old.tenant, ...old }` does. */
+function filledIn(
+  type: ObjectContract,
+  references: readonly Path[],
+  step: (value: unknown) => unknown,
+  samples: Samples,
+): string | undefined {
+  const upgraded = ([root]: Path, removed: unknown): unknown => {
+    const { [root?.name ?? ""]: _, ...rest } = JSON.parse(JSON.stringify(sampleOf(type.schema, samples, () => 0, 0)));
+    const get = (older: object, key: string | symbol) => (key === root?.name ? undefined : Reflect.get(older, key));
+    return attempt(step, new Proxy(withRemovedFields(rest, removed) as object, { get }));
+  };
+  const path = references.find((each) => changesReference(each, upgraded(each, undefined), upgraded(each, ANYTHING)));
+  return path?.map(({ name }) => name).join(".");
 }
 
 function findChanges(

@@ -11,7 +11,10 @@ import { checkedTypesOf } from "../acceptance/strength.ts";
 import { type ContractJson, type ObjectContract, objectContractOf, operationOf } from "../contract/contract-json.ts";
 import { isReserved, typeOfObject, userOf } from "../data/names.ts";
 import type { Scope } from "../data/scope.ts";
+import { emptyMatchOf } from "./empty-matches.ts";
 import { groupsOf, lookupsOf, subjectOf } from "./lookups.ts";
+import type { Rule } from "./probe.ts";
+import { Row, Totals, Undecided } from "./totals.ts";
 import type { Policies, Policy, PolicyAction, PolicyCaller, PolicyView, Violation } from "./types.ts";
 
 export interface PolicyRequest {
@@ -50,23 +53,6 @@ function callerOf(contract: ContractJson, { principal, operation }: AcceptanceRe
   return `${isFollowUp || operationOf(contract, operation)?.route?.verify ? "provider" : "schedule"}:${operation}`;
 }
 
-/** The rule has used a field in which the rows of a total may differ. */
-class Undecided extends Error {}
-
-/** Lets a rule see only the fields that are known, and notes the others even if the rule catches the error. */
-function knownOnly(fields: object, onUnknown: (field: string) => void): object {
-  return new Proxy(fields, {
-    get(_, field) {
-      const value = ownField(fields, String(field));
-      if (value === undefined) onUnknown(String(field));
-      const isPart = typeof value === "object" && value !== null && !Array.isArray(value);
-      return isPart ? knownOnly(value, onUnknown) : value;
-    },
-    has: (_, field) => Object.hasOwn(fields, field) || Boolean(onUnknown(String(field))),
-    ownKeys: () => [onUnknown("other fields")].map(String),
-  });
-}
-
 interface Case {
   readonly type: ObjectContract;
   readonly action: PolicyAction;
@@ -85,6 +71,7 @@ class Judge {
   readonly #written = new Map<string, unknown>();
   readonly #lookedUp = new Map<string, unknown>();
   #hasReported = false;
+  #totals: Totals | undefined;
 
   constructor(request: PolicyRequest, policies: Policies, needsLookups: boolean) {
     this.#request = request;
@@ -179,67 +166,71 @@ class Judge {
     const policy = this.#policyOf(found.type.type);
     const isEnforced = policy?.mode !== "report" || record.isPast === true;
     if (!isEnforced && (!onReported || this.#hasReported)) return undefined;
-    const failure = this.#failureOf(found, policy?.[found.action] as true | ((view: object) => unknown) | undefined);
+    const failure = this.#failureOf(found, policy?.[found.action] as true | Rule | undefined);
     if (!failure || isEnforced) return failure;
     this.#hasReported = true;
     onReported?.({ rule: `${found.type.type}.${found.action}`, detail: failure.detail });
     return undefined;
   }
 
-  #failureOf(found: Case, rule: true | ((view: object) => unknown) | undefined): CheckFailure | undefined {
+  #failureOf(found: Case, rule: true | Rule | undefined): CheckFailure | undefined {
     if (rule === true) return undefined;
     const { type, action, object } = found;
     const detail = (): string => {
       const what = object === undefined ? `count or total these ${type.type} objects` : `${action} ${object}`;
       return `${this.#request.record.principal} may not ${what} (policy ${type.type}.${action})`;
     };
-    if (!rule)
-      return found.values.length > 0 ? { check: POLICY_CHECK, detail: `${detail()}: it has no rule` } : undefined;
     try {
-      return found.values.every((value) => this.#holds(found, rule, value))
-        ? undefined
-        : { check: POLICY_CHECK, detail: detail() };
+      for (const value of found.values) {
+        const reason = rule ? this.#reasonAgainst(found, rule, value) : "it has no rule";
+        if (reason !== undefined) return denial(detail(), reason);
+      }
+      return undefined;
     } catch (error) {
       if (error instanceof MissingEvidence && this.#needsLookups) throw error;
       return thrown(detail(), object, error);
     }
   }
 
-  #holds({ type, object, more }: Case, rule: (view: object) => unknown, value: unknown): boolean {
+  /** Undefined if the rule allows, and empty if it simply denies. */
+  #reasonAgainst({ type, object, more }: Case, rule: Rule, value: unknown): string | undefined {
     const { contract, record } = this.#request;
-    const { principal, now } = record;
-    const user = userOf(principal);
-    let undecided: Undecided | undefined;
-    const onUnknown = (field: string): never => {
-      undecided ??= new Undecided(`the rule depends on ${field}, by which the query does not filter`);
-      throw undecided;
-    };
-    const shown = object === undefined ? knownOnly(copyOf(value) as object, onUnknown) : copyOf(value);
+    const user = userOf(record.principal);
     const names = lookupsOf(type, subjectOf(object, value), user, (each) => this.#valueOf(each, false));
-    const dataOf = (isAfter: boolean): Record<string, unknown> => {
+    const found = (isAfter: boolean): unknown[] =>
+      [...names.values()].map(([each]) => (each === undefined ? null : this.#valueOf(each, isAfter)));
+    const dataOf = (isAfter: boolean, row: Row | undefined): Record<string, unknown> => {
       const data: Record<string, unknown> = {};
       for (const [name, [each]] of names) {
+        const template = type.lookups?.[name] ?? "";
         // The rows of a total may refer to different objects, so it is not known that there is none.
-        const isKnown = object !== undefined || (user === undefined && type.lookups?.[name]?.includes("{$user}"));
-        const none = (): null => (isKnown ? null : onUnknown(`the lookup ${name}`));
+        const none = (): unknown =>
+          row && (user !== undefined || !template.includes("{$user}"))
+            ? row.any(`data.${name}`, { anyOf: [{ type: "null" }, objectContractOf(contract, template)?.schema] })
+            : null;
         const get = (): unknown => (each === undefined ? none() : copyOf(this.#valueOf(each, isAfter)));
         Object.defineProperty(data, name, { get, enumerable: true });
       }
       return data;
     };
-    const caller = callerOf(contract, record);
-    const view: PolicyView = {
-      caller,
-      user: user ?? null,
-      principal,
-      now,
-      value: shown,
-      data: dataOf(false),
-      dataAfter: dataOf(true),
-    };
-    const holds = rule(more ? Object.assign(view, copyOf(more)) : view) === true;
-    if (undecided) throw undecided;
-    return holds;
+    const viewOf = (row?: Row): PolicyView => ({
+      ...this.#caller(),
+      value: row ? row.partly(copyOf(value) as object, type.schema, "value") : copyOf(value),
+      data: dataOf(false, row),
+      dataAfter: dataOf(true, row),
+      ...(copyOf(more) as object | undefined),
+    });
+    if (object !== undefined)
+      return reasonAgainst(rule, viewOf, user === undefined || [...found(false), ...found(true)].includes(null));
+    this.#totals ??= new Totals(contract.acceptanceCode?.literals);
+    if (!this.#totals.holds(rule, viewOf, () => [this.#caller(), value, found(false), found(true)])) return "";
+    return emptyMatchOf(rule, () => viewOf(new Row(new Map(), () => [])));
+  }
+
+  #caller(): Pick<PolicyView, "caller" | "user" | "principal" | "now"> {
+    const { contract, record } = this.#request;
+    const { principal, now } = record;
+    return { caller: callerOf(contract, record), user: userOf(principal) ?? null, principal, now };
   }
 
   #valueOf(object: string, isAfter: boolean): unknown {
@@ -249,11 +240,24 @@ class Judge {
   }
 }
 
+/** @param mayMiss a user or an object in the view may be missing */
+function reasonAgainst(rule: Rule, viewOf: () => object, mayMiss: boolean): string | undefined {
+  const given = rule(viewOf());
+  if (given === true) return mayMiss ? emptyMatchOf(rule, viewOf) : undefined;
+  if (given instanceof Promise) return "a rule cannot be async";
+  return given ? `it must return true or false, but returns a value of type ${typeof given}` : "";
+}
+
+const denial = (detail: string, reason: string): CheckFailure => ({
+  check: POLICY_CHECK,
+  detail: reason === "" ? detail : `${detail}: ${reason}`,
+});
+
 /** An error's message may quote a value, so only a replay and the test kit show it. */
 function thrown(detail: string, object: string | undefined, error: unknown): CheckFailure {
-  if (error instanceof Undecided) return { check: POLICY_CHECK, detail: `${detail}: ${error.message}` };
+  if (error instanceof Undecided) return denial(detail, error.message);
   if (error instanceof MissingEvidence)
-    return { check: POLICY_CHECK, detail: `${detail}: it needs ${error.object}, which no lookup or entry names` };
+    return denial(detail, `it needs ${error.object}, which no lookup or entry names`);
   const compared = { object: object ?? "reply", expected: true, actual: String(error) };
   return { check: POLICY_CHECK, detail: `${detail}: it throws an error`, compared };
 }

@@ -1,5 +1,6 @@
 /** Checks the `lookups` of an object type, and finds out which of its fields they depend on. */
-import type { JsonSchema, ObjectContract } from "../contract/contract-json.ts";
+import { type ContractJson, type JsonSchema, type ObjectContract, objectContractOf } from "../contract/contract-json.ts";
+import { alternativesOf, fieldSchemas, typesOf } from "../contract/http-contract.ts";
 import { fieldAt, isKeySchema } from "../contract/schema/schema-path.ts";
 import { type PathStep, parseTemplate } from "../contract/template.ts";
 import { isReserved } from "../data/names.ts";
@@ -56,17 +57,56 @@ function pathProblem(
   return isKeySchema(found.value.schema) ? undefined : "must be a string or an integer";
 }
 
-/** The fields outside the key that select what is looked up. */
-export function lookupFieldsOf(type: ObjectContract): string[] {
-  const earlier = new Set<string>();
-  const fields = new Set<string>();
-  for (const [name, template] of templatesOf(type)) {
-    for (const steps of fieldsOf(template)) {
+/** The fields outside its key that a type's lookups follow, each with the type whose objects have it. */
+function followedFields(type: ObjectContract): (readonly [type: string, steps: readonly PathStep[], isOwn: boolean])[] {
+  const earlier = new Map<string, string>();
+  return templatesOf(type).flatMap(([name, template]) => {
+    const fields = fieldsOf(template).flatMap((steps) => {
       const root = steps[0]?.name ?? "";
-      const isOwn = root !== "$user" && keyPosition(type, steps) === 0 && !(steps.length > 1 && earlier.has(root));
-      if (isOwn) fields.add(pathOf(steps));
-    }
-    earlier.add(name);
+      const other = steps.length > 1 ? earlier.get(root) : undefined;
+      if (other !== undefined) return [[other, steps.slice(1), false] as const];
+      return root === "$user" || keyPosition(type, steps) > 0 ? [] : [[type.type, steps, true as boolean] as const];
+    });
+    earlier.set(name, template.type);
+    return fields;
+  });
+}
+
+/** The type's own fields that select what is looked up. */
+export const lookupFieldsOf = (type: ObjectContract): string[] => [
+  ...new Set(followedFields(type).flatMap(([, steps, isOwn]) => (isOwn ? pathOf(steps) : []))),
+];
+
+/** The paths into stored objects of this type that the lookups of any type follow. */
+export const lookupPathsInto = ({ objects }: ContractJson, { type }: ObjectContract): (readonly PathStep[])[] =>
+  Object.values(objects)
+    .flatMap(followedFields)
+    .flatMap(([holder, steps]) => (holder === type ? [steps] : []));
+
+/** An upgrade has to fill in a field that becomes required, and lookups would not see that. */
+export function compareLookups(
+  before: ContractJson,
+  after: ContractJson,
+  problem: (where: string, field: string, message: string) => void,
+): void {
+  for (const type of Object.values(after.objects)) {
+    const old = objectContractOf(before, `${type.type}/`);
+    const added = old && lookupPathsInto(after, type).find((steps) => isAlwaysSet(type.schema, steps) && !isAlwaysSet(old.schema, steps));
+    if (added)
+      problem(
+        `object ${type.type}`,
+        "lookups",
+        `stored objects may lack "${pathOf(added)}", and a lookup reads it as it is stored, without upgrades. Keep the field that they have, make this one optional, or declare a new object type and copy the objects into it`,
+      );
   }
-  return [...fields];
+}
+
+function isAlwaysSet(schema: JsonSchema, [step, ...rest]: readonly PathStep[]): boolean {
+  const name = step?.name;
+  if (name === undefined) return !typesOf(schema).has("null");
+  return alternativesOf(schema).every((each) => {
+    const field = fieldSchemas(each).get(name);
+    const isRequired = Array.isArray(each.required) && each.required.includes(name);
+    return field !== undefined && (isRequired || "default" in field) && isAlwaysSet(field, rest);
+  });
 }
