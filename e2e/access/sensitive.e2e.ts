@@ -29,6 +29,7 @@ const ADA = {
   email: "zqvlovelace@example.org",
   address: { city: "Bonn", street: "Common Road" },
   contacts: [],
+  allergies: { qzjpeanuts: 3 },
 };
 /** Her nested fields are sensitive too. */
 const EVA = {
@@ -37,6 +38,7 @@ const EVA = {
   email: "xkwgermain@example.org",
   address: { city: "Lyon", street: "Rue Jxqzmarked" },
   contacts: [{ relation: "sister", mobile: "+999556048317" }],
+  allergies: { wvkpollens: 4 },
 };
 const APPROVER = { email: "paula@example.org", password: "correct horse battery" };
 const RULE = "int(input.phone) > 1";
@@ -92,9 +94,9 @@ async function call(caller: Caller, operation: string, input: object, client = "
   return reply;
 }
 
-async function plant(patient: typeof EVA, localAddress: string): Promise<void> {
+async function plant(patient: typeof ADA | typeof EVA, localAddress: string): Promise<void> {
   const { id, phone, email } = patient;
-  for (const value of [phone, email, WANTED_PHONE]) markValue(value);
+  for (const value of [phone, email, WANTED_PHONE, ...Object.keys(patient.allergies)]) markValue(value);
   guessedNames.push(`$unique/patient.phone/${sha256(JSON.stringify([phone])).slice(0, 40)}`);
   expect((await call(cluster.caller, "admit", patient)).status).toBe(200);
   const object = `patient/${id}`;
@@ -112,6 +114,8 @@ async function plant(patient: typeof EVA, localAddress: string): Promise<void> {
     await until(`the refusal of the ${name}`, LIMIT_MS, hasFailed, POLL_MS);
   }
   expect((await call(cluster.caller, "admit", { ...patient, id: "twin" })).status).toBe(409);
+  const allergies = Object.fromEntries(Object.keys(patient.allergies).map((name) => [name, Number(phone)]));
+  expect((await call(cluster.caller, "admit", { ...patient, allergies })).status).toBe(400);
   const client = `attacker-of-${id}`;
   const attacker = await cluster.addClient(client, localAddress);
   for (const operation of ["change-and-throw", "change-wrongly"])

@@ -6,7 +6,8 @@ const id = z.string().regex(/^[a-z0-9-]{1,40}$/);
 const text = z.string().min(1).max(100);
 const address = z.strictObject({ city: text, street: text });
 const contacts = z.array(z.strictObject({ relation: text, mobile: text })).max(3);
-const patient = z.strictObject({ id, phone: text, email: z.email(), address, contacts });
+const allergies = z.record(text, z.int().max(5));
+const patient = z.strictObject({ id, phone: text, email: z.email(), address, contacts, allergies });
 const lookUp = { payload: z.strictObject({ id, number: text }), response: z.object({}) };
 const own = { object: "patient/{id}", mode: "write", as: "patient", orRefuse: "missing" } as const;
 const changing = { input: z.strictObject({ id, phone: text }), output: z.null(), access: [own] } as const;
@@ -21,7 +22,7 @@ export default defineContract({
     patient: {
       key: "{id}",
       schema: patient,
-      sensitive: ["phone", "email"],
+      sensitive: ["allergies", "phone", "email"],
       unique: [["phone"]],
       indexes: { byEmail: { by: ["email"], order: ["id"] } },
     },

@@ -3,7 +3,7 @@
  * careless message. It does not stop a compromised server, which can encode what it prints.
  */
 import { type ContractJson, objectContractOf } from "../contract/contract-json.ts";
-import { MASK, maskedFieldsOf, maskedNames, namesOf } from "./masked-fields.ts";
+import { MASK, maskedFieldsOf, maskedNames, namesIn, namesOf } from "./masked-fields.ts";
 
 /** Messages are cut to less than this later anyway. */
 const TEXT_LENGTH_MAX = 8_000;
@@ -19,11 +19,24 @@ type Objects = Iterable<readonly [object: string, value: unknown]>;
 
 function piecesOf(contract: ContractJson, input: unknown, objects: Objects): Set<string> {
   const pieces = new Set<string>();
+  const add = (text: string): void => {
+    for (const piece of text.split(ESCAPED)) if (WORD.test(piece)) pieces.add(piece.trim());
+  };
+  let declared: ReadonlySet<string> | undefined;
+  // A name that no schema declares is the key of a record, which is data like its value.
+  const addKey = (key: string): void => {
+    declared ??= new Set(namesIn(contract));
+    if (!declared.has(key))
+      for (const spelling of [key, key.replaceAll("~", "~0").replaceAll("/", "~1")]) add(spelling);
+  };
   const visit = (value: unknown, names: ReadonlySet<string>, isMasked: boolean): void => {
     if (value === null || names.size === 0 || pieces.size > PIECES_MAX) return;
     if (typeof value === "object")
-      for (const [name, field] of Object.entries(value)) visit(field, names, isMasked || names.has(name));
-    else if (isMasked) for (const piece of String(value).split(ESCAPED)) if (WORD.test(piece)) pieces.add(piece.trim());
+      for (const [name, field] of Object.entries(value)) {
+        if (isMasked && !Array.isArray(value)) addKey(name);
+        visit(field, names, isMasked || names.has(name));
+      }
+    else if (isMasked) add(String(value));
   };
   const names = maskedNames([contract]);
   visit(input, names, false);

@@ -50,7 +50,8 @@ export function maskedInputNames(contracts: readonly ContractJson[], operation: 
   return new Set([...names, ...copies]);
 }
 
-function namesIn(schema: unknown): string[] {
+/** The names of all properties that the schemas in this value declare. */
+export function namesIn(schema: unknown): string[] {
   if (typeof schema !== "object" || schema === null) return [];
   return [...Object.keys((schema as JsonSchema).properties ?? {}), ...Object.values(schema).flatMap(namesIn)];
 }

@@ -41,6 +41,13 @@ test.each([
   expect(maskText(text, contract, input, [["person/7", person]])).toBe(expected.replaceAll("#", MASK));
 });
 
+test("the keys of a sensitive record are masked, and the names that a schema declares are not", () => {
+  const notes = { "HIV/AIDS": { city: 1 }, gout: null };
+  expect(maskText(`${JSON.stringify(notes)} at /notes/HIV~1AIDS/city`, contract, { notes }, [])).toBe(
+    '{"#":{"city":#},"#":null} at /notes/#/city'.replaceAll("#", MASK),
+  );
+});
+
 test("a message is masked entirely if the request has too many values to look for", () => {
   expect(maskText("note 4999", contract, { notes: Array.from({ length: 5_000 }, (_, at) => at) }, [])).toBe(MASK);
 });

@@ -102,6 +102,16 @@ export const describeProblems = (problems: readonly FieldProblem[]): string =>
     .map(({ field, expected, got }) => `${field || "(body)"}: expected ${expected}${got ? `, got ${got}` : ""}`)
     .join("; ");
 
+/** For operators. A path ends at its first masked field, because the keys of a record are data, and no value is quoted. */
+export const describeMasked = (problems: readonly FieldProblem[], masked?: ReadonlySet<string>): string =>
+  describeProblems(
+    problems.map((problem) => {
+      const steps = problem.field.split("/");
+      const at = steps.findIndex((step) => masked?.has(step));
+      return at < 0 ? problem : { field: steps.slice(0, at + 1).join("/"), expected: problem.expected };
+    }),
+  );
+
 /** A refusal at admission. `counted` is its name in traffic counters and L1. */
 export interface Refusal extends Omit<ProblemOptions, "requestId"> {
   readonly problem: ProblemName;

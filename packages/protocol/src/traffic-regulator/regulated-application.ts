@@ -21,6 +21,8 @@ export interface RegulatedOperation {
   readonly hasSecrets?: boolean;
   /** Their paths, such as `user.password` or `cards[].number`. */
   readonly secretFields?: readonly string[];
+  /** The names of the input's sensitive and confidential fields, at any depth. */
+  readonly maskedFields?: ReadonlySet<string>;
   /** Its reply is computed by the acceptance module. If it is read-only too, it has no handler. */
   readonly isDerived?: boolean;
   /** The acceptance module computes its writes too. */

@@ -58,6 +58,7 @@ export const application: RegulatedApplication = {
   genesisObjects: [],
   operationOf: (name) => {
     if (name === "save") return { allow: [], holdMs: HOLD_MS };
+    if (name === "treat") return { allow: [], maskedFields: new Set(["allergies"]) };
     return name === "put" || name === "get"
       ? { allow: [] }
       : name === "forbidden"

@@ -16,7 +16,7 @@ import {
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import { normaliseAddress } from "../addresses.ts";
 import { sanctionNotice } from "../attribution/index.ts";
-import { describeProblems, type Refusal } from "../problems.ts";
+import { describeMasked, describeProblems, type Refusal } from "../problems.ts";
 import type { AdmitRequest, RegulatedApplication } from "../types.ts";
 import { endUserClient } from "./end-users.ts";
 import type { AdmissionContext } from "./state.ts";
@@ -114,6 +114,15 @@ export function screenOperation(
 const KEY = /^[\x21-\x7e]+$/;
 
 export function screenText(application: RegulatedApplication, request: AdmitRequest): Refusal | undefined {
+  const refusal = textRefusal(application, request);
+  if (!refusal?.errors?.length) return refusal;
+  const { hasSecrets, maskedFields } = application.operationOf(request.operation) ?? {};
+  return hasSecrets || !maskedFields?.size
+    ? refusal
+    : { ...refusal, logged: describeMasked(refusal.errors, maskedFields) };
+}
+
+function textRefusal(application: RegulatedApplication, request: AdmitRequest): Refusal | undefined {
   const { inputProblem, key, inputText } = request;
   if (inputProblem) {
     const { status, detail, errors } = inputProblem;

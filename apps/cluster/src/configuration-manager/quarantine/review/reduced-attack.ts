@@ -1,4 +1,5 @@
 /** Formats a payload and its reduced attack for a review, with the guilty fields marked and confidential ones masked. Pure. */
+import { maskedTrigger } from "../signatures/signature-rows.ts";
 import { MASK, pointerTo } from "./quarantine-payload.ts";
 import type { ReducedAttack, ReducedSegment } from "./types.ts";
 
@@ -13,11 +14,7 @@ export function markGuiltyFields(
   { reducedInput, guilty: found }: Reduced,
   confidential: ReadonlySet<string>,
 ): ReducedAttack {
-  // A condition can quote the value.
-  const guilty = found.map(({ pointer, reason }) => ({
-    pointer,
-    reason: pointer.split("/").some((name) => confidential.has(name)) ? "masked" : reason,
-  }));
+  const guilty = found.map((each) => maskedTrigger(each, confidential));
   const segments: ReducedSegment[] = [];
   const add = (text: string, why: string | null): void => {
     const last = segments.at(-1);
@@ -29,7 +26,7 @@ export function markGuiltyFields(
 
   function write(name: string | undefined, value: unknown, at: string, indent: string, outer: string | null): void {
     const isMasked = name !== undefined && confidential.has(name);
-    const why = reasonsFor((pointer) => pointer === at || (isMasked && pointer.startsWith(`${at}/`))) ?? outer;
+    const why = reasonsFor((pointer) => pointer === at) ?? outer;
     if (name !== undefined) add(`${JSON.stringify(name)}: `, why);
     if (isMasked || typeof value !== "object" || value === null || Object.keys(value).length === 0) {
       add(JSON.stringify(isMasked ? MASK : value), why);

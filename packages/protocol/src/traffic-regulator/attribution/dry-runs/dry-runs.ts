@@ -17,7 +17,7 @@ import {
 import { GENESIS_OPERATION } from "../../../application-port.ts";
 import { isPrimary } from "../../context.ts";
 import { type Access, findAccess } from "../../leases/index.ts";
-import { describeProblems } from "../../problems.ts";
+import { describeMasked } from "../../problems.ts";
 import type { RegulatedApplication } from "../../types.ts";
 import type { AttributionContext } from "../state.ts";
 import { dispatchDryRun, resendDryRun } from "./dispatch.ts";
@@ -96,7 +96,7 @@ function checkOrder(
   if (!isNestedWithin(inputText, LIMITS.valueDepthMax) || !isJson(inputText))
     return invalid("the input is not JSON, or is nested too deeply");
   const problems = application.validate(operation, inputText);
-  if (problems.length > 0) return invalid(describeProblems(problems));
+  if (problems.length > 0) return invalid(describeMasked(problems, application.operationOf(operation)?.maskedFields));
   const access = findAccess(application, operation, inputText, principal);
   return "problem" in access ? invalid(access.detail ?? "the input names no object") : { application, access };
 }
