@@ -1,7 +1,7 @@
 import { open } from "../support/navigation.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
-test("@long a setting is refused with its cause, then changed and audited", async ({ page, cluster }, info) => {
+test("@forms a setting is refused with its cause, then changed and audited", async ({ page, cluster }, info) => {
   await page.goto("/");
   await open(page, "Cluster", "Settings");
   const dialog = page.getByRole("dialog");
@@ -22,10 +22,16 @@ test("@long a setting is refused with its cause, then changed and audited", asyn
     await dialog.getByRole("button", { name: "Cancel" }).click();
 
     await page.getByRole("button", { name: "Change rejuvenationMs" }).click();
-    await dialog.getByLabel("rejuvenationMs").fill("172800000");
+    await dialog.getByLabel("rejuvenationMs").fill("5m");
+    await save.click();
+    await expect(dialog.getByLabel("rejuvenationMs")).toHaveAccessibleDescription(/at least 10m/);
+    await dialog.getByLabel("rejuvenationMs").fill("6h");
     await save.click();
     const row = page.getByRole("row", { name: /rejuvenationMs/ });
-    await expect(row).toContainText("172800000");
+    await expect(row).toContainText("6h");
+    await page.getByRole("button", { name: "Change rejuvenationMs" }).click();
+    await expect(dialog.getByLabel("rejuvenationMs")).toHaveValue("6h");
+    await dialog.getByRole("button", { name: "Cancel" }).click();
     await expect(row).toContainText(cluster.access.email);
     await expectAccessible(page, "the settings");
     await page.screenshot({ path: info.outputPath("changed.png"), fullPage: true });

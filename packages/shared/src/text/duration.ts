@@ -52,3 +52,7 @@ export function durationText(durationMs: number): string {
 /** A setting whose name ends in `Ms` also takes a duration. Any other value is returned as it is. */
 export const settingValue = (name: string, typed: string): string =>
   name.endsWith("Ms") ? String(parseDuration(typed) ?? typed) : typed;
+
+/** The reverse of `settingValue`. */
+export const settingText = (name: string, value: string): string =>
+  name.endsWith("Ms") && /^\d+$/.test(value) ? durationText(Number(value)) : value;

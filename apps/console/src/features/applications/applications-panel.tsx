@@ -1,6 +1,6 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
-import { useState } from "react";
+import { useQueryState } from "nuqs";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
@@ -47,7 +47,7 @@ export function ApplicationsPanel() {
 }
 
 function Versions({ status }: { status: ApplicationsStatus }) {
-  const [chosen, setChosen] = useState<string | null>(null);
+  const [chosen, setChosen] = useQueryState("version");
   const shown =
     status.versions.find(({ hash }) => hash === (chosen ?? status.current)) ??
     status.versions.find(({ hash }) => hash === status.current);

@@ -1,33 +1,28 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
-import { useCallback, useState } from "react";
+import { useQueryStates } from "nuqs";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { formatCount } from "@/text/format";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Empty, PageHeader, Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { usePermission } from "../shell/use-permission";
 import { AllowedTable } from "./allowed-table";
 import { BlocksTable } from "./blocks-table";
 import { FilterBar } from "./filter-bar";
-import { type BlockFilters, matches, readFilters, writeFilters } from "./filters";
-import { OrderDialog, type OrderVerb } from "./order-dialog";
+import { type BlockFilters, blockFilters, matches } from "./filters";
+import { OrderDialog } from "./order-dialog";
 import { SanctionPolicy } from "./policy";
 
 export function BlocksPanel() {
   const trpc = useTRPC();
-  const filters = readFilters(new URLSearchParams(useSearchParams().toString()));
-  const change = useCallback((next: BlockFilters) => {
-    window.history.replaceState(null, "", `/blocks${writeFilters(next)}`);
-  }, []);
+  const [filters] = useQueryStates(blockFilters);
   // Polled, because no event reports an expiry or a change of the allow list.
   const { data, error } = useQuery({ ...trpc.hosts.blocks.queryOptions(), refetchInterval: beatMs });
   const mayBlock = usePermission("host.block");
   const mayAllow = usePermission("host.allow");
-  const [ordering, setOrdering] = useState<OrderVerb | null>(null);
   return (
     <>
       <PageHeader
@@ -35,17 +30,20 @@ export function BlocksPanel() {
         sentence="Blocked clients, addresses and networks. A client and its address are blocked and unblocked separately."
         actions={
           <>
-            {mayAllow && <Button onClick={() => setOrdering("allow")}>Allow…</Button>}
-            {mayBlock && <Button onClick={() => setOrdering("block")}>Block…</Button>}
+            {mayAllow && (
+              <DialogButton dialog={(close) => <OrderDialog verb="allow" onClose={close} />}>Allow…</DialogButton>
+            )}
+            {mayBlock && (
+              <DialogButton dialog={(close) => <OrderDialog verb="block" onClose={close} />}>Block…</DialogButton>
+            )}
           </>
         }
       />
-      <FilterBar filters={filters} onChange={change} />
+      <FilterBar />
       {data === undefined ? <Unavailable error={error} what="the blocks" /> : <Lists data={data} filters={filters} />}
       <div className="mt-8">
         <SanctionPolicy />
       </div>
-      {ordering !== null && <OrderDialog verb={ordering} onClose={() => setOrdering(null)} />}
     </>
   );
 }

@@ -1,9 +1,8 @@
 "use client";
 import Link from "next/link";
-import { useState } from "react";
 import type { Block } from "@/live/types";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Hash } from "@/ui/hash";
 import { NameLink } from "@/ui/link";
 import { Status } from "@/ui/status";
@@ -11,50 +10,47 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { endUserHref } from "../end-users/search";
 import { usePermission } from "../shell/use-permission";
-import { LiftDialog, type Lifting } from "./lift-dialog";
+import { LiftDialog } from "./lift-dialog";
 import { causeTitle, nameOf, type Sender, typeOf } from "./words";
 
 export function BlocksTable({ blocks }: { blocks: readonly Block[] }) {
   const mayUnblock = usePermission("host.unblock");
-  const [lifting, setLifting] = useState<Lifting | null>(null);
+
   return (
-    <>
-      <Table label="Blocked" stacks>
-        <Head titles={["Name", "Cause", "Since", "Expires", mayUnblock && { unseen: "Action" }]} />
-        <tbody>
-          {blocks.map((block) => (
-            <Row key={`${block.kind} ${block.name}`} className="align-top hover:bg-hover/60">
-              <SenderCell sender={block} />
-              <Causes causes={block.causes} />
-              <Cell data-label="Since" className="text-ink-soft">
-                <Time iso={block.since} />
-              </Cell>
-              <Cell data-label="Expires" className="min-w-28">
-                {block.isAllowed ? (
-                  <Status tone="accent" wrap>
-                    Overridden: on the allow list
-                  </Status>
-                ) : (
-                  <Until iso={block.until} otherwise="never" />
-                )}
-              </Cell>
-              {mayUnblock && (
-                <Cell className="text-right">
-                  <Button
-                    size="sm"
-                    aria-label={`Unblock ${nameOf(block)}`}
-                    onClick={() => setLifting({ verb: "unblock", sender: block })}
-                  >
-                    Unblock
-                  </Button>
-                </Cell>
+    <Table label="Blocked" stacks>
+      <Head titles={["Name", "Cause", "Since", "Expires", mayUnblock && { unseen: "Action" }]} />
+      <tbody>
+        {blocks.map((block) => (
+          <Row key={`${block.kind} ${block.name}`} className="align-top hover:bg-hover/60">
+            <SenderCell sender={block} />
+            <Causes causes={block.causes} />
+            <Cell data-label="Since" className="text-ink-soft">
+              <Time iso={block.since} />
+            </Cell>
+            <Cell data-label="Expires" className="min-w-28">
+              {block.isAllowed ? (
+                <Status tone="accent" wrap>
+                  Overridden: on the allow list
+                </Status>
+              ) : (
+                <Until iso={block.until} otherwise="never" />
               )}
-            </Row>
-          ))}
-        </tbody>
-      </Table>
-      {lifting !== null && <LiftDialog lifting={lifting} onClose={() => setLifting(null)} />}
-    </>
+            </Cell>
+            {mayUnblock && (
+              <Cell className="text-right">
+                <DialogButton
+                  size="sm"
+                  aria-label={`Unblock ${nameOf(block)}`}
+                  dialog={(close) => <LiftDialog verb="unblock" sender={block} onClose={close} />}
+                >
+                  Unblock
+                </DialogButton>
+              </Cell>
+            )}
+          </Row>
+        ))}
+      </tbody>
+    </Table>
   );
 }
 

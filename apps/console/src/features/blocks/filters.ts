@@ -1,27 +1,14 @@
 /** The filters of the page, kept in the URL so that a link shows what its sender saw. Pure. */
+import type { inferParserType } from "nuqs/server";
+import { urlChoice, urlText } from "../../ui/forms/url-state.ts";
 import { causeTitle, type Sender, senderTypes, typeOf } from "./words.ts";
 
-export interface BlockFilters {
-  text: string;
-  type: "" | (typeof senderTypes)[number];
-  source: "" | "quarantine" | "manual";
-}
-
-export const noFilters: BlockFilters = { text: "", type: "", source: "" };
-
-export function readFilters(query: URLSearchParams): BlockFilters {
-  const source = query.get("source");
-  return {
-    text: (query.get("text") ?? "").trim().slice(0, 200),
-    type: senderTypes.find((each) => each === query.get("type")) ?? "",
-    source: source === "quarantine" || source === "manual" ? source : "",
-  };
-}
-
-export function writeFilters(filters: BlockFilters): string {
-  const query = new URLSearchParams(Object.entries(filters).filter(([, value]) => value !== ""));
-  return query.size === 0 ? "" : `?${query}`;
-}
+export const blockFilters = {
+  text: urlText(),
+  type: urlChoice(senderTypes),
+  source: urlChoice(["quarantine", "manual"]),
+};
+export type BlockFilters = inferParserType<typeof blockFilters>;
 
 type Causes = readonly { readonly requestId: string | null; readonly reason: string }[];
 

@@ -4,18 +4,19 @@ import { useMutation, useQuery } from "@tanstack/react-query";
 import { fixedPreview } from "@/live/freshness";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
+import { afterPreview } from "@/ui/forms/form";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { CommandLine } from "@/ui/hash";
 import { Effects } from "../quarantine/preview";
-import { ReasonDialog } from "../shell/reason-dialog";
 import { liftCommand, nameOf, type Sender } from "./words";
 
-export interface Lifting {
+interface LiftDialogProps {
   verb: "unblock" | "disallow";
   sender: Sender;
+  onClose: () => void;
 }
 
-export function LiftDialog({ lifting, onClose }: { lifting: Lifting; onClose: () => void }) {
-  const { verb, sender } = lifting;
+export function LiftDialog({ verb, sender, onClose }: LiftDialogProps) {
   const trpc = useTRPC();
   const preview = useQuery({
     ...trpc.hosts.preview.queryOptions({ verb, host: sender.name, kind: sender.kind }),
@@ -31,15 +32,14 @@ export function LiftDialog({ lifting, onClose }: { lifting: Lifting; onClose: ()
   const lift = verb === "unblock" ? unblock : disallow;
   const send = (reason: string) => {
     const order = { host: sender.name, kind: sender.kind, reason, previewId: preview.data?.previewId };
-    lift.mutate(order, { onError: () => void preview.refetch() });
+    return lift.mutateAsync(order, { onError: () => void preview.refetch() });
   };
   return (
     <ReasonDialog
       title={title}
       description={<Effects preview={preview} />}
       action={button}
-      isReady={preview.isSuccess && !preview.isFetching}
-      sending={lift}
+      {...afterPreview(preview)}
       onSend={send}
       onClose={onClose}
       after={<CommandLine command={liftCommand(verb, sender)} />}

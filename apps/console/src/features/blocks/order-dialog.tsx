@@ -1,16 +1,15 @@
 "use client";
 /** Blocks a name manually, or adds it to the allow list. Both expire unless the user chooses otherwise. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { CheckField, TextField } from "@/ui/field";
-import { DurationField, durationWord, msOf } from "@/ui/forms/duration-field";
+import { DurationField, durationWord, msOf, ReasonField } from "@/ui/forms/fields";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
 import { orderCommand } from "./words";
 
 export type OrderVerb = "block" | "allow";
@@ -35,17 +34,16 @@ const texts = {
 export function OrderDialog({ verb, onClose }: { verb: OrderVerb; onClose: () => void }) {
   const { title, description, label, hint, button } = texts[verb];
   const trpc = useTRPC();
-  const reason = useReason();
-  const [host, setHost] = useState("");
-  const [duration, setDuration] = useState("1d");
-  const isEndless = duration === "forever";
+  const form = useForm({ host: "", forMs: "1d", reason: "", shortened: "" });
+  const { host, forMs: duration, shortened } = form.values;
+  const isEndless = duration.trim() === "forever";
   const options = useRefresh(trpc.hosts.pathKey(), onClose);
   const block = useMutation(trpc.hosts.block.mutationOptions(options));
   const allow = useMutation(trpc.hosts.allow.mutationOptions(options));
   const order = verb === "block" ? block : allow;
   const name = host.trim();
-  const [shortened, setShortened] = useState<string>();
-  const terms = { host: name, forMs: isEndless ? null : msOf(duration), replace: shortened === name };
+
+  const terms = { host: name, forMs: isEndless ? null : msOf(duration), replace: name !== "" && shortened === name };
   const { data: existing } = useQuery({
     ...trpc.hosts.previewOrder.queryOptions({ verb, ...terms }),
     enabled: name !== "",
@@ -53,53 +51,37 @@ export function OrderDialog({ verb, onClose }: { verb: OrderVerb; onClose: () =>
     gcTime: 0,
   });
   const flags = `${isEndless ? "--forever" : `--for ${durationWord(duration)}`}${terms.replace ? " --replace" : ""}`;
-  const send = () => {
-    if (reason.isGiven()) order.mutate({ ...terms, reason: reason.text });
-  };
   return (
     <FormDialog
       title={title}
       description={description}
       action={button}
       look={verb === "block" ? "danger" : "primary"}
-      sending={order}
-      onSend={send}
+      form={form}
+      onSend={({ reason }) => order.mutateAsync({ ...terms, reason })}
       onClose={onClose}
       after={<CommandLine command={orderCommand(verb, name, flags)} />}
     >
-      {(problems) => (
-        <>
-          <div className="grid items-start gap-4 sm:grid-cols-[minmax(0,1fr)_160px]">
-            <TextField
-              label={label}
-              hint={hint}
-              value={host}
-              autoComplete="off"
-              spellCheck={false}
-              maxLength={200}
-              onChange={(event) => setHost(event.target.value)}
-              error={problems.host?.replace(/^host: /, "")}
-              required
-            />
-            <DurationField
-              label="Duration"
-              endless="forever"
-              value={duration}
-              onChange={setDuration}
-              error={problems.forMs}
-            />
-          </div>
-          {existing?.notes && <Banner tone="warn" title={inert(existing.notes.join(" "))} />}
-          {(existing?.keepsLonger || terms.replace) && (
-            <CheckField
-              label="Shorten the existing block"
-              checked={terms.replace}
-              onChange={({ target }) => setShortened(target.checked ? name : undefined)}
-            />
-          )}
-          <ReasonField reason={reason} />
-        </>
+      <div className="grid items-start gap-4 sm:grid-cols-[minmax(0,1fr)_160px]">
+        <TextField
+          label={label}
+          hint={hint}
+          autoComplete="off"
+          spellCheck={false}
+          maxLength={200}
+          {...form.field("host", { required: true })}
+        />
+        <DurationField label="Duration" endless="forever" form={form} name="forMs" />
+      </div>
+      {existing?.notes && <Banner tone="warn" title={inert(existing.notes.join(" "))} />}
+      {(existing?.keepsLonger || terms.replace) && (
+        <CheckField
+          label="Shorten the existing block"
+          checked={terms.replace}
+          onChange={({ target }) => form.setValue("shortened", target.checked ? name : "")}
+        />
       )}
+      <ReasonField form={form} />
     </FormDialog>
   );
 }

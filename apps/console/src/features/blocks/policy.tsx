@@ -1,18 +1,16 @@
 "use client";
 /** Shows and changes how end users are sanctioned for a proved attack. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { CommandLine } from "@/ui/hash";
 import { Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
 
 type Policy = Answers["hosts"]["policy"]["policy"];
@@ -27,7 +25,7 @@ export function SanctionPolicy() {
   // Polled, because no event reports a change.
   const { data, error } = useQuery({ ...useTRPC().hosts.policy.queryOptions(), refetchInterval: beatMs });
   const mayChange = usePermission("host.block");
-  const [choosing, setChoosing] = useState<Policy | null>(null);
+
   const other = data?.policy === "strict" ? "gradual" : "strict";
   return (
     <Section id="policy" title="Policy for end users" aside={data?.isFixed ? "set by --strict-paper" : undefined}>
@@ -38,17 +36,20 @@ export function SanctionPolicy() {
           <p className="text-sm">
             The policy is <strong>{data.policy}</strong>. {effects[data.policy]}
           </p>
-          {mayChange && !data.isFixed && <Button onClick={() => setChoosing(other)}>Switch to {other}…</Button>}
+          {mayChange && !data.isFixed && (
+            <DialogButton dialog={(close) => <PolicyDialog policy={other} onClose={close} />}>
+              Switch to {other}…
+            </DialogButton>
+          )}
         </div>
       )}
-      {choosing !== null && <PolicyDialog policy={choosing} onClose={() => setChoosing(null)} />}
     </Section>
   );
 }
 
 function PolicyDialog({ policy, onClose }: { policy: Policy; onClose: () => void }) {
   const trpc = useTRPC();
-  const reason = useReason();
+
   const change = useMutation(
     trpc.hosts.setPolicy.mutationOptions({
       onSuccess: ({ isApplied }) => isApplied && onClose(),
@@ -56,21 +57,19 @@ function PolicyDialog({ policy, onClose }: { policy: Policy; onClose: () => void
     }),
   );
   return (
-    <FormDialog
+    <ReasonDialog
       title={`Switch to the ${policy} policy`}
       description={`${effects[policy]} Existing blocks stay.`}
       action="Switch"
-      sending={change}
-      onSend={() => reason.isGiven() && change.mutate({ policy, reason: reason.text })}
+      onSend={(reason) => change.mutateAsync({ policy, reason })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt block policy ${policy}`} />}
     >
-      <ReasonField reason={reason} />
       {change.data?.isApplied === false && (
         <Banner tone="warn" title="Saved, but the traffic regulator has not confirmed it" urgent>
           It applies once the regulator answers.
         </Banner>
       )}
-    </FormDialog>
+    </ReasonDialog>
   );
 }

@@ -1,5 +1,6 @@
+import { createLoader } from "nuqs/server";
 import { expect, test } from "vitest";
-import { type BlockFilters, matches, noFilters, readFilters, writeFilters } from "./filters.ts";
+import { type BlockFilters, blockFilters, matches } from "./filters.ts";
 import { causeTitle, liftCommand, orderCommand } from "./words.ts";
 
 const attack = [{ requestId: "ab12", reason: "acceptance-test" }];
@@ -19,7 +20,7 @@ test.each<[Partial<BlockFilters>, string[]]>([
   [{ type: "address", source: "quarantine" }, ["2001:db8:0:0::/64"]],
   [{ source: "manual" }, ["198.51.100.0/24"]],
 ])("the filter %j, read back from the URL, finds %j", (given, names) => {
-  const filters = readFilters(new URLSearchParams(writeFilters({ ...noFilters, ...given })));
+  const filters = createLoader(blockFilters)(given);
   expect(blocks.filter((block) => matches(filters, block, block.causes)).map(({ name }) => name)).toEqual(names);
 });
 

@@ -30,7 +30,11 @@ export function PlanPreview({ plan, planning }: { plan: DegreePlan; planning: Pl
           <Button onClick={() => planning.choose(component, to.wanted)}>Plan again</Button>
         )}
         {mayApply && (
-          <Button look="primary" disabled={planning.isBusy || blockers.length > 0} onClick={() => planning.apply(plan)}>
+          <Button
+            look="primary"
+            disabledReason={planning.isBusy ? "Waiting for the manager…" : blockers[0]?.sentence}
+            onClick={() => planning.apply(plan)}
+          >
             Apply
           </Button>
         )}

@@ -1,15 +1,14 @@
 "use client";
 import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { useState } from "react";
 import { groupTitles } from "@/features/overview/tolerance";
-import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { DegreeDetail } from "@/live/types";
 import { plural } from "@/text/format";
 import { inert } from "@/text/inert";
-import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { SelectField } from "@/ui/field";
+import { Form, FormError, SubmitButton } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { Section } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -55,47 +54,41 @@ function Automatic({ degree }: { degree: DegreeDetail }) {
   const automate = useMutation(trpc.degrees.automate.mutationOptions({ onSettled }));
   const { component, automatic } = degree;
   const saved = String(automatic?.faultsMax ?? "");
-  const [chosen, choose] = useState<string | null>(null);
+  const form = useForm({ faultsMax: saved }, { follows: true });
+  const chosen = form.values.faultsMax;
   const most = degree.unit === "faults" ? degree.maximum : degree.maximum - 1;
   const numbers = Array.from({ length: most }, (_, index) => index + 1);
   return (
     <Cell data-label="Automatic scaling">
-      <SelectField
-        className="w-44 [&>label]:sr-only"
-        label={`${groupTitles[component]}: automatic scaling`}
-        value={chosen ?? saved}
-        disabled={!mayApply || automate.isPending}
-        onChange={({ target }) => choose(target.value)}
-        options={[
-          { value: "", label: "Off" },
-          ...numbers.map((faults) => ({
-            value: String(faults),
-            label: `Up to ${degree.unit === "faults" ? 2 * faults + 1 : faults + 1} servers`,
-          })),
-        ]}
-      />
-      {chosen !== null && chosen !== saved && (
-        <span className="mt-1.5 flex gap-2">
-          <Button
-            size="sm"
-            look="primary"
-            aria-label={`Save automatic scaling of ${groupTitles[component]}`}
-            disabled={automate.isPending}
-            onClick={() =>
-              automate.mutate(
-                { component, faultsMax: chosen === "" ? null : Number(chosen) },
-                { onSuccess: () => choose(null) },
-              )
-            }
-          >
-            Save
-          </Button>
-          <Button size="sm" onClick={() => choose(null)}>
-            Cancel
-          </Button>
-        </span>
-      )}
-      {automate.isError && <Banner tone="bad" title={problemOf(automate.error).sentence} urgent />}
+      <Form
+        form={form}
+        onSend={() => automate.mutateAsync({ component, faultsMax: chosen === "" ? null : Number(chosen) })}
+      >
+        <SelectField
+          className="w-44 [&>label]:sr-only"
+          label={`${groupTitles[component]}: automatic scaling`}
+          {...form.field("faultsMax")}
+          disabled={!mayApply || automate.isPending}
+          options={[
+            { value: "", label: "Off" },
+            ...numbers.map((faults) => ({
+              value: String(faults),
+              label: `Up to ${degree.unit === "faults" ? 2 * faults + 1 : faults + 1} servers`,
+            })),
+          ]}
+        />
+        {chosen !== saved && (
+          <span className="mt-1.5 flex gap-2">
+            <SubmitButton size="sm" aria-label={`Save automatic scaling of ${groupTitles[component]}`}>
+              Save
+            </SubmitButton>
+            <Button size="sm" onClick={() => form.reset()}>
+              Cancel
+            </Button>
+          </span>
+        )}
+        <FormError />
+      </Form>
     </Cell>
   );
 }

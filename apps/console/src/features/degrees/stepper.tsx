@@ -12,20 +12,20 @@ export function Stepper({ degree, planning }: { degree: DegreeDetail; planning: 
   const isRunning = change?.state === "running";
   const chosen = planning.choice?.component === component ? planning.choice.target : wanted;
   const [from, to] = isRunning ? [change.previous, change.wanted] : [wanted, chosen];
-  const sizes = isRunning || planning.isApplying ? [] : sizesOf(degree);
+  const sizes = sizesOf(degree);
+  const busy = (isRunning || planning.isApplying) && "A change is in progress.";
   const steps = [
-    { word: "fewer", Icon: Minus, size: sizes.findLast((size) => size < to) },
-    { word: "more", Icon: Plus, size: sizes.find((size) => size > to) },
+    { word: "fewer", Icon: Minus, size: sizes.findLast((size) => size < to), limit: `${to} is the minimum.` },
+    { word: "more", Icon: Plus, size: sizes.find((size) => size > to), limit: `${to} is the maximum.` },
   ];
-  const [fewer, more] = steps.map(({ word, Icon, size }) => (
-    // Not `disabled`: a button that reaches the limit must keep the focus.
+  const [fewer, more] = steps.map(({ word, Icon, size, limit }) => (
     <Button
       key={word}
       id={word === "more" ? stepperId(component) : undefined}
       size="sm"
       aria-label={`${groupTitles[component]}: ${word}`}
-      aria-disabled={size === undefined}
-      className="w-8 shrink! px-0! aria-disabled:cursor-not-allowed aria-disabled:opacity-40"
+      disabledReason={busy || (size === undefined && limit)}
+      className="w-8 shrink! px-0!"
       onClick={() => size && (size === wanted ? planning.discard() : planning.choose(component, size))}
     >
       <Icon aria-hidden className="size-3.5" />

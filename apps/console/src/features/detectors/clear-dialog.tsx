@@ -2,7 +2,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
-import { ReasonDialog } from "../shell/reason-dialog";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 
 export function ClearDialog({ node, previewId, onClose }: { node: string; previewId: string; onClose: () => void }) {
   const trpc = useTRPC();
@@ -12,8 +12,7 @@ export function ClearDialog({ node, previewId, onClose }: { node: string; previe
       title={`Clear the suspicion of ${node}`}
       description="Confirms that you have reviewed all findings on this node, and resolves their incidents."
       action="Clear"
-      sending={clear}
-      onSend={(reason) => clear.mutate({ node, previewId, reason })}
+      onSend={(reason) => clear.mutateAsync({ node, previewId, reason })}
       onClose={onClose}
     />
   );

@@ -1,16 +1,15 @@
 "use client";
 /** Intrusion detection systems of the nodes: what they found, and which of their files are followed. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { DetectorStatus, Suspicion } from "@/live/types";
 import { formatBytes, formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
 import { ConfirmButton } from "@/ui/forms/confirm";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Empty, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -29,7 +28,7 @@ export function useDetectors() {
 export function Detectors({ className }: { className?: string }) {
   const { data, error } = useDetectors();
   const mayFollow = usePermission("alert.configure");
-  const [isAdding, setAdding] = useState(false);
+
   return (
     <Section
       id="detectors"
@@ -37,9 +36,9 @@ export function Detectors({ className }: { className?: string }) {
       className={className ?? ""}
       aside={
         mayFollow && (
-          <Button size="sm" onClick={() => setAdding(true)}>
+          <DialogButton size="sm" dialog={(close) => <FollowDialog onClose={close} />}>
             Follow a file…
-          </Button>
+          </DialogButton>
         )
       }
     >
@@ -58,57 +57,52 @@ export function Detectors({ className }: { className?: string }) {
           )}
         </div>
       )}
-      {isAdding && <FollowDialog onClose={() => setAdding(false)} />}
     </Section>
   );
 }
 
 function Suspicions({ suspicions }: { suspicions: readonly Suspicion[] }) {
   const mayClear = usePermission("incident.acknowledge");
-  const [clearing, setClearing] = useState<Pick<Suspicion, "node" | "previewId">>();
   return (
-    <>
-      <Table label="Suspicions" stacks>
-        <Head titles={["Node", "Finding", "Since", { unseen: "Action" }]} />
-        <tbody>
-          {suspicions.map(({ node, title, severity, since, findings, previewId }) => (
-            <Row key={`${node} ${title}`} className="align-top">
-              <RowHeader className="whitespace-nowrap">
-                <Status tone={severity === "warning" ? "bad" : "warn"}>{node}</Status>
-              </RowHeader>
-              <Cell className="min-w-64 break-words">
-                {inert(title)}
-                <details className="mt-0.5">
-                  <summary className="cursor-pointer text-ink-faint text-xs">All findings</summary>
-                  <ul className="mt-1 whitespace-pre-line font-mono text-xs">
-                    {findings.map(({ at, text }) => (
-                      <li key={`${at} ${text}`} className="break-all">
-                        {inert(text)}
-                      </li>
-                    ))}
-                  </ul>
-                </details>
-              </Cell>
-              <Cell data-label="Since">
-                <Time iso={since} />
-              </Cell>
-              <Cell className="text-right">
-                {mayClear && (
-                  <Button
-                    size="sm"
-                    aria-label={`Clear the suspicion of ${node}`}
-                    onClick={() => setClearing({ node, previewId })}
-                  >
-                    Clear…
-                  </Button>
-                )}
-              </Cell>
-            </Row>
-          ))}
-        </tbody>
-      </Table>
-      {clearing !== undefined && <ClearDialog {...clearing} onClose={() => setClearing(undefined)} />}
-    </>
+    <Table label="Suspicions" stacks>
+      <Head titles={["Node", "Finding", "Since", { unseen: "Action" }]} />
+      <tbody>
+        {suspicions.map(({ node, title, severity, since, findings, previewId }) => (
+          <Row key={`${node} ${title}`} className="align-top">
+            <RowHeader className="whitespace-nowrap">
+              <Status tone={severity === "warning" ? "bad" : "warn"}>{node}</Status>
+            </RowHeader>
+            <Cell className="min-w-64 break-words">
+              {inert(title)}
+              <details className="mt-0.5">
+                <summary className="cursor-pointer text-ink-faint text-xs">All findings</summary>
+                <ul className="mt-1 whitespace-pre-line font-mono text-xs">
+                  {findings.map(({ at, text }) => (
+                    <li key={`${at} ${text}`} className="break-all">
+                      {inert(text)}
+                    </li>
+                  ))}
+                </ul>
+              </details>
+            </Cell>
+            <Cell data-label="Since">
+              <Time iso={since} />
+            </Cell>
+            <Cell className="text-right">
+              {mayClear && (
+                <DialogButton
+                  size="sm"
+                  aria-label={`Clear the suspicion of ${node}`}
+                  dialog={(close) => <ClearDialog node={node} previewId={previewId} onClose={close} />}
+                >
+                  Clear…
+                </DialogButton>
+              )}
+            </Cell>
+          </Row>
+        ))}
+      </tbody>
+    </Table>
   );
 }
 

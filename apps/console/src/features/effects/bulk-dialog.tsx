@@ -5,11 +5,13 @@ import { fixedPreview } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import { plural } from "@/text/format";
 import { inert } from "@/text/inert";
+import { ReasonField } from "@/ui/forms/fields";
+import { afterPreview } from "@/ui/forms/form";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
 import { discardConsequence } from "./discard-dialog";
 import { useRefresh } from "./use-refresh";
 
@@ -18,17 +20,16 @@ export type BulkAction = "retry" | "discard";
 interface BulkDialogProps {
   name: string;
   action: BulkAction;
-  /** How many have failed by now. */
-  total: number;
-  onRetry: (previewId: string) => void;
+  onRetry: (previewId: string) => Promise<unknown>;
   onClose: () => void;
 }
 
 const retryConsequence = "They are sent now, however old they are, except calls whose outcome is unknown.";
 
-export function BulkDialog({ name, action, total, onRetry, onClose }: BulkDialogProps) {
+export function BulkDialog({ name, action, onRetry, onClose }: BulkDialogProps) {
   const trpc = useTRPC();
-  const reason = useReason();
+  const form = useForm({ reason: "" });
+  const total = useQuery(trpc.effects.show.queryOptions()).data?.find((effect) => effect.name === name)?.failed ?? 0;
   const preview = useQuery({ ...trpc.effects.previewFailed.queryOptions({ name, action }), ...fixedPreview });
   const onError = () => void preview.refetch();
   const discard = useMutation(
@@ -36,20 +37,18 @@ export function BulkDialog({ name, action, total, onRetry, onClose }: BulkDialog
   );
   const { deliveries = [], previewId = "" } = preview.data ?? {};
   const isRetry = action === "retry";
-  function send() {
-    if (isRetry) {
-      onRetry(previewId);
-      onClose();
-    } else if (reason.isGiven()) discard.mutate({ name, previewId, reason: reason.text });
-  }
+  const send = ({ reason }: { reason: string }) =>
+    isRetry
+      ? onRetry(previewId).then(onClose, (error) => preview.refetch().then(() => Promise.reject(error)))
+      : discard.mutateAsync({ name, previewId, reason });
   return (
     <FormDialog
       title={`${isRetry ? "Retry" : "Discard"} the failed deliveries of ${name}`}
       description={isRetry ? retryConsequence : discardConsequence}
       action={isRetry ? "Retry all" : "Discard"}
       look={isRetry ? "primary" : "danger"}
-      isReady={deliveries.length > 0 && !preview.isFetching}
-      sending={discard}
+      {...afterPreview(preview, deliveries.length === 0 && "No delivery can be included.")}
+      form={form}
       onSend={send}
       onClose={onClose}
     >
@@ -78,7 +77,7 @@ export function BulkDialog({ name, action, total, onRetry, onClose }: BulkDialog
           </p>
         </>
       )}
-      {!isRetry && <ReasonField reason={reason} />}
+      {!isRetry && <ReasonField form={form} />}
     </FormDialog>
   );
 }

@@ -1,13 +1,15 @@
 "use client";
 /** The pending or the failed deliveries of one effect, a page at a time. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { useEffect, useState } from "react";
+import { useQueryState } from "nuqs";
+import { useEffect } from "react";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { EffectStatus } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
+import { useDialog } from "@/ui/forms/dialog-host";
 import { Empty, Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { usePermission } from "../shell/use-permission";
@@ -23,8 +25,8 @@ const refetchMs = 15_000;
 export function Deliveries({ effect, state }: { effect: EffectStatus; state: "pending" | "failed" }) {
   const { name } = effect;
   const trpc = useTRPC();
-  const [after, setAfter] = useState<string>();
-  const options = trpc.effects.deliveries.queryOptions({ name, state, ...(after === undefined ? {} : { after }) });
+  const [after, setAfter] = useQueryState("after", { history: "push" });
+  const options = trpc.effects.deliveries.queryOptions({ name, state, ...(after === null ? {} : { after }) });
   const { data, error, refetch } = useQuery({ ...options, staleTime: 0, refetchInterval: refetchMs });
   const count = effect[state];
   const total = data?.total;
@@ -32,20 +34,27 @@ export function Deliveries({ effect, state }: { effect: EffectStatus; state: "pe
     if (total !== undefined && count !== total) void refetch();
   }, [count, total, refetch]);
   const retry = useMutation(trpc.effects.retry.mutationOptions({ onSettled: useRefresh() }));
-  const [discarding, setDiscarding] = useState<string>();
-  const [bulk, setBulk] = useState<BulkAction>();
-  const [resolving, setResolving] = useState<string>();
+  const open = useDialog();
+  const bulk = (action: BulkAction) =>
+    open((close) => (
+      <BulkDialog
+        name={name}
+        action={action}
+        onRetry={(previewId) => retry.mutateAsync({ name, previewId })}
+        onClose={close}
+      />
+    ));
   const mayRetry = usePermission("effect.retry");
   const mayManage = usePermission("effect.manage");
   const actions = state === "failed" && Boolean(total) && (
     <span className="flex gap-2">
       {mayManage && (
-        <Button size="sm" onClick={() => setBulk("discard")}>
+        <Button size="sm" onClick={() => bulk("discard")}>
           Discard all…
         </Button>
       )}
       {mayRetry && (
-        <Button size="sm" look="primary" disabled={retry.isPending} onClick={() => setBulk("retry")}>
+        <Button size="sm" look="primary" disabled={retry.isPending} onClick={() => bulk("retry")}>
           Retry all
         </Button>
       )}
@@ -74,35 +83,36 @@ export function Deliveries({ effect, state }: { effect: EffectStatus; state: "pe
             deliveries={data.deliveries}
             state={state}
             onRetry={mayRetry ? (id) => retry.mutate({ name, id }) : undefined}
-            onResolve={mayManage ? setResolving : undefined}
-            onDiscard={mayManage ? setDiscarding : undefined}
+            onResolve={
+              mayManage ? (id) => open((close) => <ResolveDialog name={name} id={id} onClose={close} />) : undefined
+            }
+            onDiscard={
+              mayManage ? (id) => open((close) => <DiscardDialog name={name} id={id} onClose={close} />) : undefined
+            }
           />
         )}
-        <Paging isFirst={after === undefined} next={data?.next ?? null} onGo={setAfter} />
+        <Paging isFirst={after === null} next={data?.next ?? null} onGo={setAfter} />
       </div>
-      {discarding && <DiscardDialog name={name} id={discarding} onClose={() => setDiscarding(undefined)} />}
-      {bulk && (
-        <BulkDialog
-          name={name}
-          action={bulk}
-          total={total ?? 0}
-          onRetry={(previewId) => retry.mutate({ name, previewId })}
-          onClose={() => setBulk(undefined)}
-        />
-      )}
-      {resolving && <ResolveDialog name={name} id={resolving} onClose={() => setResolving(undefined)} />}
     </Section>
   );
 }
 
-function Paging({ isFirst, next, onGo }: { isFirst: boolean; next: string | null; onGo: (after?: string) => void }) {
+function Paging({
+  isFirst,
+  next,
+  onGo,
+}: {
+  isFirst: boolean;
+  next: string | null;
+  onGo: (after: string | null) => void;
+}) {
   if (isFirst && next === null) return null;
   return (
     <div className="flex justify-end gap-2">
-      <Button size="sm" disabled={isFirst} onClick={() => onGo()}>
+      <Button size="sm" disabled={isFirst} onClick={() => onGo(null)}>
         First page
       </Button>
-      <Button size="sm" disabled={next === null} onClick={() => onGo(next ?? undefined)}>
+      <Button size="sm" disabled={next === null} onClick={() => onGo(next)}>
         Next page
       </Button>
     </div>

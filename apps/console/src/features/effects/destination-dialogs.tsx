@@ -8,10 +8,13 @@ import type { EffectStatus } from "@/live/types";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
+import { ErrorText } from "@/ui/error-text";
 import { TextField } from "@/ui/field";
 import { ConfirmButton } from "@/ui/forms/confirm";
+import { wordsOf } from "@/ui/forms/fields";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine, CopyButton } from "@/ui/hash";
-import { FormDialog } from "../shell/form-dialog";
 import { useRefresh } from "./use-refresh";
 
 interface Props {
@@ -22,7 +25,8 @@ interface Props {
 export function WebhookDialog({ effect: { name, destination }, onClose }: Props) {
   const trpc = useTRPC();
   const onSettled = useRefresh();
-  const [address, setAddress] = useState("");
+  const form = useForm({ address: "" });
+  const { address } = form.values;
   const [secret, setSecret] = useState<string>();
   const onSuccess = (result: { secret: string | null }) =>
     result.secret === null ? onClose() : setSecret(result.secret);
@@ -39,8 +43,8 @@ export function WebhookDialog({ effect: { name, destination }, onClose }: Props)
           : "Every delivery is a signed POST request to this URL."
       }
       action="Save"
-      sending={{ isPending: save.isPending || rotate.isPending, error: save.error ?? rotate.error }}
-      onSend={() => save.mutate({ name, address })}
+      form={form}
+      onSend={() => save.mutateAsync({ name, address })}
       onClose={onClose}
       further={
         isSet && (
@@ -57,18 +61,14 @@ export function WebhookDialog({ effect: { name, destination }, onClose }: Props)
       }
       after={<CommandLine command={`npx redoubt effect webhook ${name} ${shellWord(address || "URL")}`} />}
     >
-      {(problems) => (
-        <TextField
-          label="URL"
-          hint="Its path and query are never shown again, so they may contain a token."
-          value={address}
-          onChange={(event) => setAddress(event.target.value)}
-          error={problems.address ?? problems.name}
-          autoComplete="off"
-          spellCheck={false}
-          required
-        />
-      )}
+      <TextField
+        label="URL"
+        hint="Its path and query are never shown again, so they may contain a token."
+        autoComplete="off"
+        spellCheck={false}
+        {...form.field("address", { required: true })}
+      />
+      <ErrorText error={rotate.error} />
     </FormDialog>
   );
 }
@@ -97,52 +97,42 @@ function SecretDialog({ name, secret, onClose }: { name: string; secret: string;
 export function MailDialog({ effect: { name, destination }, onClose }: Props) {
   const trpc = useTRPC();
   const before = destination?.kind === "mail" ? destination : undefined;
-  const [from, setFrom] = useState(before?.from ?? "");
-  const [typed, setTyped] = useState(before?.domains.join(", ") ?? "");
+  const form = useForm({ domains: before?.domains.join(", ") ?? "", from: before?.from ?? "" });
   const { mail: mailServer, usesMailbox } = useQuery(trpc.senders.show.queryOptions()).data ?? {};
   const save = useMutation(trpc.effects.setMail.mutationOptions({ onSuccess: onClose, onSettled: useRefresh() }));
-  const domains = typed.split(/[\s,]+/).filter(Boolean);
+  const [domains, from] = [wordsOf(form.values.domains), form.values.from];
   const flags = `--domains ${shellWord(domains.join(",") || "LIST")}${from && ` --from ${shellWord(from)}`}`;
   return (
     <FormDialog
       title={`Mail of ${name}`}
       description="It is sent through the mail server that alerts use. Mail to a domain that is not listed fails."
       action="Save"
-      sending={save}
-      onSend={() => save.mutate({ name, from: from.trim() || null, domains })}
+      form={form}
+      onSend={() => save.mutateAsync({ name, from: from.trim() || null, domains })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt effect mail ${name} ${flags}`} />}
     >
-      {(problems) => (
-        <>
-          {mailServer === null && (
-            <Banner tone="warn" title="No mail server is set up">
-              {usesMailbox && "Mail goes to the mailbox on the page Alerts. "}Set one under{" "}
-              <Link href="/alerts/channels" className="underline">
-                Alerts, Channels
-              </Link>
-              .
-            </Banner>
-          )}
-          <TextField
-            label="Recipient domains"
-            hint="Separated by commas, or * for all."
-            value={typed}
-            onChange={(event) => setTyped(event.target.value)}
-            error={Object.entries(problems).find(([field]) => field !== "from")?.[1]}
-            spellCheck={false}
-            required
-          />
-          <TextField
-            label="Sender"
-            hint={`Leave it empty for the mail server’s sender${mailServer ? `, ${mailServer.from}` : ""}.`}
-            value={from}
-            onChange={(event) => setFrom(event.target.value)}
-            error={problems.from}
-            spellCheck={false}
-          />
-        </>
+      {mailServer === null && (
+        <Banner tone="warn" title="No mail server is set up">
+          {usesMailbox && "Mail goes to the mailbox on the page Alerts. "}Set one under{" "}
+          <Link href="/alerts/channels" className="underline">
+            Alerts, Channels
+          </Link>
+          .
+        </Banner>
       )}
+      <TextField
+        label="Recipient domains"
+        hint="Separated by commas, or * for all."
+        spellCheck={false}
+        {...form.field("domains", { required: true })}
+      />
+      <TextField
+        label="Sender"
+        hint={`Leave it empty for the mail server’s sender${mailServer ? `, ${mailServer.from}` : ""}.`}
+        {...form.field("from")}
+        spellCheck={false}
+      />
     </FormDialog>
   );
 }

@@ -1,7 +1,7 @@
 "use client";
 import { useMutation } from "@tanstack/react-query";
 import { useTRPC } from "@/live/trpc";
-import { ReasonDialog } from "../shell/reason-dialog";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { useRefresh } from "./use-refresh";
 
 export const discardConsequence =
@@ -16,8 +16,7 @@ export function DiscardDialog({ name, id, onClose }: { name: string; id: string;
       description={discardConsequence}
       action="Discard"
       look="danger"
-      sending={discard}
-      onSend={(reason) => discard.mutate({ name, id, reason })}
+      onSend={(reason) => discard.mutateAsync({ name, id, reason })}
       onClose={onClose}
     />
   );

@@ -1,11 +1,12 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
+import { useQueryStates } from "nuqs";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
+import { urlChoice, urlText } from "@/ui/forms/url-state";
 import { Empty, PageHeader } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { Deliveries } from "./deliveries";
@@ -14,12 +15,12 @@ import { EffectsTable } from "./effects-table";
 export function EffectsPanel() {
   const trpc = useTRPC();
   const { data, error } = useQuery({ ...trpc.effects.show.queryOptions(), refetchInterval: beatMs });
-  const search = useSearchParams();
+  const [search] = useQueryStates({ effect: urlText(), state: urlChoice(["pending"]) });
   // Chosen once, so that the list does not switch to another effect while somebody works in it.
   const [firstFailed] = useState(() => data?.find(({ failed }) => failed)?.name);
-  const name = search.get("effect") ?? firstFailed;
+  const name = search.effect || firstFailed;
   const shown = data?.find((effect) => effect.name === name) ?? data?.[0];
-  const state = search.get("state") === "pending" ? "pending" : "failed";
+  const state = search.state || "failed";
   const problem = data?.find((effect) => effect.problem !== null)?.problem;
   return (
     <>

@@ -1,9 +1,8 @@
 "use client";
 import Link from "next/link";
-import { useState } from "react";
 import type { EffectStatus } from "@/live/types";
 import { formatCount, plural } from "@/text/format";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { usePermission } from "../shell/use-permission";
@@ -18,61 +17,56 @@ const kindTitles = {
   incoming: "Incoming webhook",
 } as const;
 
+const dialogs = { mail: MailDialog, webhook: WebhookDialog, call: CallDialog, incoming: IncomingDialog };
+
 export function EffectsTable({ effects }: { effects: readonly EffectStatus[] }) {
   const mayManage = usePermission("effect.manage");
-  const [editing, setEditing] = useState<EffectStatus>();
-  const close = () => setEditing(undefined);
   return (
-    <>
-      <Table label="Effects" stacks>
-        <Head
-          titles={[
-            "Effect",
-            "Kind",
-            "Destination",
-            { figures: "Pending" },
-            { figures: "Failed" },
-            { unseen: "Action" },
-          ]}
-        />
-        <tbody>
-          {effects.map((effect) => (
-            <Row key={effect.name}>
-              <RowHeader>{effect.name}</RowHeader>
-              <Cell>{kindTitles[effect.kind]}</Cell>
-              <Cell data-label="Destination" className="break-words">
-                <Destination effect={effect} />
-                {effect.refused && (
-                  <p>
-                    <Status tone={effect.refused.isFailing ? "bad" : "warn"} wrap>
-                      {plural(effect.refused.count, "webhook")} refused in a row, the last with {effect.refused.status}.{" "}
-                      {effect.refused.cause}
-                    </Status>
-                  </p>
-                )}
-              </Cell>
-              <Cell data-label="Pending" numeric>
-                <Count effect={effect} state="pending" />
-              </Cell>
-              <Cell data-label="Failed" numeric>
-                <Count effect={effect} state="failed" />
-              </Cell>
-              <Cell className="text-right">
-                {mayManage && effect.kind !== "operation" && (
-                  <Button size="sm" aria-label={`Configure ${effect.name}`} onClick={() => setEditing(effect)}>
-                    Configure…
-                  </Button>
-                )}
-              </Cell>
-            </Row>
-          ))}
-        </tbody>
-      </Table>
-      {editing?.kind === "webhook" && <WebhookDialog effect={editing} onClose={close} />}
-      {editing?.kind === "call" && <CallDialog effect={editing} onClose={close} />}
-      {editing?.kind === "incoming" && <IncomingDialog effect={editing} onClose={close} />}
-      {editing?.kind === "mail" && <MailDialog effect={editing} onClose={close} />}
-    </>
+    <Table label="Effects" stacks>
+      <Head
+        titles={["Effect", "Kind", "Destination", { figures: "Pending" }, { figures: "Failed" }, { unseen: "Action" }]}
+      />
+      <tbody>
+        {effects.map((effect) => (
+          <Row key={effect.name}>
+            <RowHeader>{effect.name}</RowHeader>
+            <Cell>{kindTitles[effect.kind]}</Cell>
+            <Cell data-label="Destination" className="break-words">
+              <Destination effect={effect} />
+              {effect.refused && (
+                <p>
+                  <Status tone={effect.refused.isFailing ? "bad" : "warn"} wrap>
+                    {plural(effect.refused.count, "webhook")} refused in a row, the last with {effect.refused.status}.{" "}
+                    {effect.refused.cause}
+                  </Status>
+                </p>
+              )}
+            </Cell>
+            <Cell data-label="Pending" numeric>
+              <Count effect={effect} state="pending" />
+            </Cell>
+            <Cell data-label="Failed" numeric>
+              <Count effect={effect} state="failed" />
+            </Cell>
+            <Cell className="text-right">{mayManage && <Configure effect={effect} />}</Cell>
+          </Row>
+        ))}
+      </tbody>
+    </Table>
+  );
+}
+
+function Configure({ effect }: { effect: EffectStatus }) {
+  if (effect.kind === "operation") return null;
+  const Dialog = dialogs[effect.kind];
+  return (
+    <DialogButton
+      size="sm"
+      aria-label={`Configure ${effect.name}`}
+      dialog={(close) => <Dialog effect={effect} onClose={close} />}
+    >
+      Configure…
+    </DialogButton>
   );
 }
 

@@ -2,12 +2,13 @@
 /** What an operator has found out from the provider about a call whose outcome is unknown. */
 import { shellWord } from "@redoubt/shared";
 import { useMutation } from "@tanstack/react-query";
-import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
 import { SelectField, TextArea } from "@/ui/field";
+import { ReasonField } from "@/ui/forms/fields";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
 import { NameLink } from "@/ui/link";
-import { ReasonDialog } from "../shell/reason-dialog";
 import { useRefresh } from "./use-refresh";
 
 const choices = [
@@ -32,14 +33,13 @@ const choices = [
 ] as const;
 
 export function ResolveDialog({ name, id, onClose }: { name: string; id: string; onClose: () => void }) {
-  const [chosen, setChosen] = useState("");
-  const [content, setContent] = useState("");
-  const { value: as, hint, flag } = choices.find(({ value }) => value === chosen) ?? choices[0];
+  const form = useForm({ as: "succeeded", content: "", reason: "" });
+  const { value: as, hint, flag } = choices.find(({ value }) => value === form.values.as) ?? choices[0];
   const resolve = useMutation(
     useTRPC().effects.resolve.mutationOptions({ onSuccess: onClose, onSettled: useRefresh() }),
   );
   return (
-    <ReasonDialog
+    <FormDialog
       title={`Resolve a call of ${name}`}
       description={
         <>
@@ -49,28 +49,24 @@ export function ResolveDialog({ name, id, onClose }: { name: string; id: string;
         </>
       }
       action="Resolve"
-      sending={resolve}
-      onSend={(reason) => resolve.mutate({ name, id, as, reason, ...(as === "succeeded" && { content }) })}
+      form={form}
+      onSend={({ content, reason }) =>
+        resolve.mutateAsync({ name, id, as, reason, ...(as === "succeeded" && { content }) })
+      }
       onClose={onClose}
       after={<CommandLine command={`npx redoubt effect resolve ${shellWord(name)} ${id} --reason TEXT ${flag}`} />}
     >
-      <SelectField
-        label="Outcome"
-        hint={hint}
-        options={choices}
-        value={as}
-        onChange={(event) => setChosen(event.target.value)}
-      />
+      <SelectField label="Outcome" hint={hint} options={choices} {...form.field("as")} />
       {as === "succeeded" && (
         <TextArea
           label="Response"
           hint="The provider’s JSON. The fields that the application reads are enough."
           rows={5}
-          value={content}
-          onChange={(event) => setContent(event.target.value)}
+          {...form.field("content")}
           spellCheck={false}
         />
       )}
-    </ReasonDialog>
+      <ReasonField form={form} />
+    </FormDialog>
   );
 }

@@ -1,21 +1,21 @@
 "use client";
 import { shellWord } from "@redoubt/shared";
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
-import { useEffect, useState } from "react";
+import { useEffect } from "react";
 import { useTRPC, useTRPCClient } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { titleOf } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
 import { Facts } from "@/ui/facts";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { CommandLine } from "@/ui/hash";
 import { NameLink } from "@/ui/link";
 import { Empty, Section } from "@/ui/page";
 import { Time } from "@/ui/time";
 import { LiftDialog } from "../blocks/lift-dialog";
-import { ReasonDialog } from "../shell/reason-dialog";
 import { usePermission } from "../shell/use-permission";
 import { endUserQuery } from "./search";
 
@@ -76,11 +76,7 @@ export function EndUserCard({ principal }: { principal: string }) {
 function Sanction({ sanction, onChange }: { sanction: EndUser["sanctions"][number]; onChange: () => void }) {
   const { step, effect, cause, until, reference, block } = sanction;
   const mayLift = usePermission("host.unblock");
-  const [isLifting, setLifting] = useState(false);
-  const close = () => {
-    setLifting(false);
-    onChange();
-  };
+
   return (
     <Banner
       tone={step === "blocked" ? "bad" : "warn"}
@@ -91,9 +87,21 @@ function Sanction({ sanction, onChange }: { sanction: EndUser["sanctions"][numbe
       }
       action={
         block !== null && mayLift ? (
-          <Button size="sm" onClick={() => setLifting(true)}>
+          <DialogButton
+            size="sm"
+            dialog={(close) => (
+              <LiftDialog
+                verb="unblock"
+                sender={{ kind: "client", name: block }}
+                onClose={() => {
+                  close();
+                  onChange();
+                }}
+              />
+            )}
+          >
             Unblock…
-          </Button>
+          </DialogButton>
         ) : undefined
       }
     >
@@ -103,33 +111,31 @@ function Sanction({ sanction, onChange }: { sanction: EndUser["sanctions"][numbe
           {block === null ? "Review the request to lift this" : "Review the request"}
         </NameLink>
       )}
-      {isLifting && block !== null && (
-        <LiftDialog lifting={{ verb: "unblock", sender: { kind: "client", name: block } }} onClose={close} />
-      )}
     </Banner>
   );
 }
 
 function LogOut({ user }: { user: string }) {
-  const [isAsking, setAsking] = useState(false);
-  const logOut = useMutation(useTRPC().endUsers.logOut.mutationOptions({ onSuccess: () => setAsking(false) }));
+  const logOut = useMutation(useTRPC().endUsers.logOut.mutationOptions());
   if (!usePermission("end-user.log-out")) return null;
   return (
     <div className="flex flex-wrap items-center gap-3">
-      <Button onClick={() => setAsking(true)}>Log out everywhere…</Button>
+      <DialogButton
+        dialog={(close) => (
+          <ReasonDialog
+            title="Log this user out everywhere"
+            description="All of their tokens stop working. Whoever knows the password can log in again."
+            action="Log out"
+            look="danger"
+            onSend={(reason) => logOut.mutateAsync({ user, reason }).then(close)}
+            onClose={close}
+            after={<CommandLine command={`npx redoubt end-user log-out ${shellWord(user)}`} />}
+          />
+        )}
+      >
+        Log out everywhere…
+      </DialogButton>
       {logOut.isSuccess && <p className="text-ink-soft">Logged out on all devices.</p>}
-      {isAsking && (
-        <ReasonDialog
-          title="Log this user out everywhere"
-          description="All of their tokens stop working. Whoever knows the password can log in again."
-          action="Log out"
-          look="danger"
-          sending={logOut}
-          onSend={(reason) => logOut.mutate({ user, reason })}
-          onClose={() => setAsking(false)}
-          after={<CommandLine command={`npx redoubt end-user log-out ${shellWord(user)}`} />}
-        />
-      )}
     </div>
   );
 }

@@ -1,18 +1,18 @@
 "use client";
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
+import { useQueryStates } from "nuqs";
 import { useTRPC, useTRPCClient } from "@/live/trpc";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
-import { ErrorText } from "@/ui/error-text";
 import { TextField } from "@/ui/field";
+import { Form, FormError, SubmitButton } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { ParentLink } from "@/ui/link";
 import { Empty, PageHeader } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
-import { useDraft } from "../shell/use-draft";
+import { useFormDraft } from "../shell/use-draft";
 import { usePermission } from "../shell/use-permission";
 import { EndUserCard } from "./end-user-card";
-import { findEndUsers } from "./search";
+import { lookUpEndUsers, shownUsers } from "./search";
 
 const SHOWN_MAX = 10;
 
@@ -41,40 +41,32 @@ function Content() {
 
 function Search({ fields }: { fields: readonly string[] }) {
   const [client, queryClient] = [useTRPCClient(), useQueryClient()];
-  const principals = [...new Set(useSearchParams().getAll("id"))].slice(0, SHOWN_MAX);
-  const [typed, setTyped] = useDraft("end user search", "");
+  const [{ id }, show] = useQueryStates(shownUsers);
+  const principals = [...new Set(id)].slice(0, SHOWN_MAX);
+  const form = useForm({ key: "" });
+  useFormDraft(form, "end user search");
   const search = useMutation({
-    mutationFn: () => findEndUsers(typed, client, queryClient),
+    mutationFn: (key: string) => lookUpEndUsers(key, client, queryClient),
     // After a failure too, the previous user must not pass for the result.
-    onSettled: (address) => window.history.replaceState(null, "", address ?? "/end-users"),
+    onSettled: (found = []) => show({ id: found }),
   });
   const keys = [...fields.map((field) => `“${inert(field)}”`), "the user’s ID"].join(", ");
   return (
     <div className="flex max-w-3xl flex-col gap-6">
-      <form
-        className="flex items-start gap-2"
-        onSubmit={(event) => {
-          event.preventDefault();
-          search.mutate();
-        }}
-      >
+      <Form form={form} onSend={({ key }) => search.mutateAsync(key)} className="flex flex-wrap items-start gap-2">
         <TextField
           label="End user"
           className="min-w-0 flex-1"
           hint={`Search by ${keys} or the reference in an error. Lookups are audited.`}
-          value={typed}
-          onChange={({ target }) => setTyped(target.value)}
           autoComplete="off"
           spellCheck={false}
-          required
+          {...form.field("key", { required: true })}
         />
-        <Button type="submit" look="primary" className="mt-5" disabled={search.isPending}>
-          Find
-        </Button>
-      </form>
+        <SubmitButton className="mt-5">Find</SubmitButton>
+        <FormError className="w-full" />
+      </Form>
       <div aria-live="polite" className="flex flex-col gap-8">
-        {principals.length === 0 && <ErrorText error={search.error} />}
-        {principals.length === 0 && search.data === null && (
+        {principals.length === 0 && search.data?.length === 0 && (
           <Empty title="No end user matches">Enter the whole value, as they registered it.</Empty>
         )}
         {principals.map((principal) => (

@@ -1,7 +1,7 @@
 "use client";
 /** The health history of nodes and servers, with the events of the same period. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
+import { useQueryStates } from "nuqs";
 import { useCallback } from "react";
 import { useTRPC } from "@/live/trpc";
 import type { HealthHistory } from "@/live/types";
@@ -14,19 +14,19 @@ import { ranges } from "@/ui/ranges";
 import { Unavailable } from "@/ui/unavailable";
 import { HealthFigure } from "./health-figure";
 import { Marks } from "./marks";
-import { type Choice, figures, readChoice, subjects, writeChoice } from "./words";
+import { figures, healthChoice, type Subject, subjects } from "./words";
 
 const minuteMs = 60_000;
 
 export interface HealthProps {
   className?: string;
   /** Shows only this node or server. */
-  only?: { name: string; component: Choice["component"] };
+  only?: { name: string; component: Subject };
 }
 
 export function Health({ className, only }: HealthProps) {
-  const chosen = readChoice(new URLSearchParams(useSearchParams().toString()));
-  const choice = { ...chosen, component: only?.component ?? chosen.component };
+  const [{ of, range }] = useQueryStates(healthChoice);
+  const choice = { range, component: only?.component ?? of };
   const name = only?.name;
   const select = useCallback(
     (history: HealthHistory) => (name === undefined ? history : narrow(history, name)),
@@ -43,7 +43,7 @@ export function Health({ className, only }: HealthProps) {
   const shown = figures.filter(({ name }) => data?.series.some((each) => each[name].some((value) => value !== null)));
   return (
     <Section id="health" title="Health over time" className={className ?? ""}>
-      <Chooser choice={choice} isFixed={only !== undefined} />
+      <Chooser isFixed={only !== undefined} />
       {data === undefined ? (
         <Unavailable error={error} what="the health over time" />
       ) : (
@@ -83,14 +83,8 @@ const narrow = (history: HealthHistory, name: string): HealthHistory => ({
   marks: history.marks.filter(({ text }) => text.split(/[^\w-]+/).includes(name)),
 });
 
-function Chooser({ choice, isFixed }: { choice: Choice; isFixed: boolean }) {
-  // Next tracks the URL without reloading the page.
-  const change = (next: Partial<Choice>) =>
-    window.history.replaceState(
-      null,
-      "",
-      isFixed ? `?range=${next.range}` : `/nodes${writeChoice({ ...choice, ...next })}`,
-    );
+function Chooser({ isFixed }: { isFixed: boolean }) {
+  const [choice, change] = useQueryStates(healthChoice);
   return (
     <div className="mb-3 flex flex-wrap items-end gap-x-4 gap-y-2">
       {!isFixed && (
@@ -98,10 +92,8 @@ function Chooser({ choice, isFixed }: { choice: Choice; isFixed: boolean }) {
           label="Show"
           className="w-56"
           options={subjects}
-          value={choice.component}
-          onChange={({ target }) =>
-            change({ component: readChoice(new URLSearchParams({ of: target.value })).component })
-          }
+          value={choice.of}
+          onChange={({ target }) => change({ of: target.value as Subject })}
         />
       )}
       <RangePicker ranges={ranges} value={choice.range} onChange={(range) => change({ range })} />

@@ -1,4 +1,5 @@
 /** The metrics that can be charted over time, and how their values are formatted. Pure. */
+import { parseAsStringLiteral } from "nuqs/server";
 import { formatBytes, formatDuration } from "../../text/format.ts";
 import { ranges } from "../../ui/ranges.ts";
 
@@ -12,22 +13,12 @@ export const subjects = [
   { value: "configuration-manager", label: "Configuration managers" },
 ] as const;
 
-export interface Choice {
-  component: (typeof subjects)[number]["value"];
-  range: (typeof ranges)[number]["value"];
-}
+export const healthChoice = {
+  of: parseAsStringLiteral(subjects.map(({ value }) => value)).withDefault("node-agent"),
+  range: parseAsStringLiteral(ranges.map(({ value }) => value)).withDefault("1h"),
+};
 
-/** Unknown values are dropped, never an error. */
-export function readChoice(query: URLSearchParams): Choice {
-  const [of, range] = [query.get("of"), query.get("range")];
-  return {
-    component: subjects.find(({ value }) => value === of)?.value ?? "node-agent",
-    range: ranges.find(({ value }) => value === range)?.value ?? "1h",
-  };
-}
-
-export const writeChoice = ({ component, range }: Choice): string =>
-  component === "node-agent" && range === "1h" ? "" : `?${new URLSearchParams({ of: component, range })}`;
+export type Subject = (typeof subjects)[number]["value"];
 
 export type FigureName = "cpu" | "memoryBytes" | "diskBytes" | "requestMs" | "writeMs" | "lagMs";
 

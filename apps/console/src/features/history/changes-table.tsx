@@ -103,7 +103,7 @@ function ChangeDetails({ change }: { change: Change }) {
         label="Show before and after"
         sending={read}
         isMasked={data?.masked === true}
-        onRead={(reading, onSuccess) => read.mutate({ position, ...reading }, { onSuccess })}
+        onRead={(reading) => read.mutateAsync({ position, ...reading })}
       >
         {data && (
           <>

@@ -1,19 +1,19 @@
 "use client";
 import { useMutation, useQuery } from "@tanstack/react-query";
-import type { FormEvent } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { formatCount, plural } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
 import { SelectField, TextField } from "@/ui/field";
 import { ConfirmButton } from "@/ui/forms/confirm";
+import { Form, FormError, SubmitButton } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { ProgressBar } from "@/ui/progress";
 import { Time } from "@/ui/time";
-import { useDraft } from "../shell/use-draft";
+import { useFormDraft } from "../shell/use-draft";
 import { usePermission } from "../shell/use-permission";
 import { ChangesTable } from "./changes-table";
 import { filterOf } from "./filter";
@@ -33,43 +33,34 @@ export function CheckSection() {
   const applications = useQuery(trpc.applications.status.queryOptions()).data;
   const start = useMutation(trpc.history.check.mutationOptions({ onSuccess: () => refetch() }));
   const cancel = useMutation(trpc.history.cancelCheck.mutationOptions({ onSuccess: () => refetch() }));
-  const [since, setSince] = useDraft("history check", "");
+  const form = useForm({ hash: "", since: "" });
+  useFormDraft(form, "history check");
   const [check] = data?.checks ?? [];
   const versions = [
     ...(applications?.versions ?? []),
     ...(applications?.candidate ? [{ ...applications.candidate, state: "candidate" }] : []),
   ];
-  function submit(event: FormEvent<HTMLFormElement>) {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget);
-    start.mutate({ hash: String(form.get("hash") ?? "") || undefined, since: filterOf(form).since });
-  }
+  const hash = (versions.find((each) => each.hash === form.values.hash) ?? versions[0])?.hash;
   return (
     <div className="flex flex-col gap-3">
       {mayCheck ? (
-        <form onSubmit={submit} className="flex flex-wrap items-end gap-3">
+        <Form
+          form={form}
+          onSend={({ since }) => start.mutateAsync({ hash, since: filterOf({ since }).since })}
+          disabledReason={check?.state === "running" && "A check is running."}
+          className="flex flex-wrap items-end gap-3"
+        >
           <SelectField
-            name="hash"
+            {...form.field("hash")}
+            value={hash ?? ""}
             label="Tests of"
             options={versions.map(({ hash, version, state }) => ({
               value: hash,
               label: `Version ${version} (${state})`,
             }))}
           />
-          <TextField
-            name="since"
-            label="Only changes since"
-            type="datetime-local"
-            value={since}
-            onChange={({ target }) => setSince(target.value)}
-          />
-          <Button
-            type="submit"
-            look={data?.offer ? "primary" : "secondary"}
-            disabled={start.isPending || check?.state === "running"}
-          >
-            Run the check
-          </Button>
+          <TextField label="Only changes since" type="datetime-local" {...form.field("since")} />
+          <SubmitButton look={data?.offer ? "primary" : "secondary"}>Run the check</SubmitButton>
           {check?.state === "running" && (
             <ConfirmButton
               question="Stop this check?"
@@ -80,11 +71,12 @@ export function CheckSection() {
               Cancel
             </ConfirmButton>
           )}
-        </form>
+          <FormError className="w-full" />
+        </Form>
       ) : (
         <p className="text-ink-faint">A check requires the reviewer, approver or admin role.</p>
       )}
-      <ErrorText error={start.error ?? cancel.error} />
+      <ErrorText error={cancel.error} />
       {check?.state === "running" && (
         <div className="flex max-w-xl flex-col gap-1">
           <ProgressBar label="Progress of the check" done={Math.floor(100 * check.progress)} total={100} />

@@ -15,9 +15,9 @@ export const filterFields = [
 ] as const satisfies readonly { name: keyof Filter; label: string; type?: string }[];
 
 /** Times are entered in the browser's zone. */
-export function filterOf(form: Pick<FormData, "get">): Filter {
+export function filterOf(typed: Readonly<Record<string, string>>): Filter {
   const entries = filterFields.flatMap(({ name }): [string, string | number][] => {
-    const text = String(form.get(name) ?? "").trim();
+    const text = (typed[name] ?? "").trim();
     if (text === "") return [];
     if (name === "since" || name === "until") return [[name, new Date(text).toJSON() ?? text]];
     return [[name, name === "epoch" ? Number(text) : text]];

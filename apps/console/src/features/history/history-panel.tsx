@@ -1,8 +1,7 @@
 "use client";
 /** The steps of a recovery: find changes by a search or a check, plan their removal, apply the plan, and undo it. */
 import { useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
-import { useState } from "react";
+import { parseAsInteger, useQueryState } from "nuqs";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import { formatCount } from "@/text/format";
@@ -15,17 +14,17 @@ import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { usePermission } from "../shell/use-permission";
 import { CheckSection } from "./check-section";
-import { DropConflicts } from "./plan-button";
+import { useDropConflicts } from "./plan-button";
 import { RepairPanel, RepairState } from "./repair-panel";
 import { SearchSection } from "./search-section";
 
 export function HistoryPanel() {
-  const repair = Number(useSearchParams().get("repair"));
-  const [dropConflicts, setDropConflicts] = useState(false);
+  const [repair] = useQueryState("repair", parseAsInteger.withDefault(0));
+  const [dropConflicts, setDropConflicts] = useDropConflicts();
   const mayPlan = usePermission("repair.plan");
   if (Number.isSafeInteger(repair) && repair > 0) return <RepairPanel key={repair} id={repair} />;
   return (
-    <DropConflicts value={dropConflicts}>
+    <>
       <PageHeader
         title="History"
         above={<ParentLink href="/state">State</ParentLink>}
@@ -52,7 +51,7 @@ export function HistoryPanel() {
           </div>
         </Section>
       </div>
-    </DropConflicts>
+    </>
   );
 }
 

@@ -1,7 +1,7 @@
 "use client";
 import { useMutation } from "@tanstack/react-query";
 import { useRouter } from "next/navigation";
-import { createContext, use } from "react";
+import { parseAsBoolean, useQueryState } from "nuqs";
 import { useTRPC } from "@/live/trpc";
 import { Button, type ButtonLook } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
@@ -23,11 +23,11 @@ interface PlanButtonProps {
 }
 
 /** Whether new plans also remove the requests that fail when they are executed again. */
-export const DropConflicts = createContext(false);
+export const useDropConflicts = () => useQueryState("drop-conflicts", parseAsBoolean.withDefault(false));
 
 export function PlanButton({ selection, redo = false, look = "primary", children }: PlanButtonProps) {
   const plan = useMutation(useTRPC().repairs.plan.mutationOptions(useShowPlan()));
-  const dropConflicts = use(DropConflicts);
+  const [dropConflicts] = useDropConflicts();
   if (!usePermission("repair.plan")) return null;
   return (
     <>

@@ -1,7 +1,6 @@
 "use client";
 /** What a repair does: to requests, to objects, to callers and to effects. */
 import { useMutation } from "@tanstack/react-query";
-import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
 import { formatCount, plural } from "@/text/format";
 import { inert } from "@/text/inert";
@@ -9,7 +8,7 @@ import { Button } from "@/ui/button";
 import { Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { StateDiff } from "../quarantine/replay-result";
-import { AuditedValues, type Reading } from "./audited-values";
+import { AuditedValues } from "./audited-values";
 import { RequestLink } from "./changes-table";
 import { Outcome, RequestGraph } from "./request-graph";
 import type { Repair } from "./types";
@@ -120,7 +119,7 @@ function Callers({ callers }: Pick<Repair, "callers">) {
 
 function Objects({ repair: { id, objects, counts } }: { repair: Repair }) {
   const read = useMutation(useTRPC().repairs.values.mutationOptions({ gcTime: 0 }));
-  const [reading, setReading] = useState<Reading>({});
+
   const { data } = read;
   const names = objects.slice(0, NAMES_SHOWN).map(({ object }) => object);
   return (
@@ -135,10 +134,7 @@ function Objects({ repair: { id, objects, counts } }: { repair: Repair }) {
         label="Show before and after"
         sending={read}
         isMasked={data?.masked === true}
-        onRead={(given, onSuccess) => {
-          setReading(given);
-          read.mutate({ id, ...given }, { onSuccess });
-        }}
+        onRead={(reading) => read.mutateAsync({ id, ...reading })}
       >
         {data && (
           <>
@@ -148,7 +144,7 @@ function Objects({ repair: { id, objects, counts } }: { repair: Repair }) {
               <Button
                 size="sm"
                 className="self-start"
-                onClick={() => read.mutate({ id, offset: data.next ?? 0, ...reading })}
+                onClick={() => read.mutate({ ...read.variables, offset: data.next ?? 0 })}
               >
                 Next objects
               </Button>

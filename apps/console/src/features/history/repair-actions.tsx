@@ -1,13 +1,15 @@
 "use client";
 /** What can be done with a repair in its state. */
 import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
 import { plural } from "@/text/format";
 import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
 import { CheckField } from "@/ui/field";
-import { ReasonDialog } from "../shell/reason-dialog";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { ReasonField } from "@/ui/forms/fields";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { usePermission } from "../shell/use-permission";
 import { useShowPlan } from "./plan-button";
 import type { Repair } from "./types";
@@ -22,20 +24,26 @@ interface DialogProps {
 export function RepairActions({ repair }: { repair: Repair }) {
   const { id, state } = repair;
   const [mayPlan, mayApply] = [usePermission("repair.plan"), usePermission("repair.apply")];
-  const [dialog, setDialog] = useState<"apply" | "cancel" | null>(null);
+
   const undo = useMutation(useTRPC().repairs.undo.mutationOptions(useShowPlan()));
   const isWriting = state === "applying" || state === "rolling-back";
   const isOpen = state === "planning" || state === "planned" || state === "awaiting-approval";
-  const props = { repair, onClose: () => setDialog(null) };
+
   return (
     <>
       {((isOpen && mayPlan) || (isWriting && mayApply)) && (
-        <Button onClick={() => setDialog("cancel")}>{isWriting ? "Stop…" : "Discard…"}</Button>
+        <DialogButton dialog={(close) => <CancelDialog repair={repair} onClose={close} />}>
+          {isWriting ? "Stop…" : "Discard…"}
+        </DialogButton>
       )}
       {state === "planned" && mayApply && (
-        <Button look="primary" disabled={isBlocked(repair)} onClick={() => setDialog("apply")}>
+        <DialogButton
+          look="primary"
+          disabledReason={isBlocked(repair) && "The plan has conflicts."}
+          dialog={(close) => <ApplyDialog repair={repair} onClose={close} />}
+        >
           Apply…
-        </Button>
+        </DialogButton>
       )}
       {(state === "applied" || state === "abandoned") && mayPlan && (
         <Button disabled={undo.isPending} onClick={() => undo.mutate({ id })}>
@@ -43,8 +51,6 @@ export function RepairActions({ repair }: { repair: Repair }) {
         </Button>
       )}
       <ErrorText error={undo.error} />
-      {dialog === "apply" && <ApplyDialog {...props} />}
-      {dialog === "cancel" && <CancelDialog {...props} />}
     </>
   );
 }
@@ -59,42 +65,39 @@ const consequenceOf = ({ counts }: Repair): string =>
 
 function ApplyDialog({ repair, onClose }: DialogProps) {
   const apply = useMutation(useTRPC().repairs.applyPlan.mutationOptions(useDone(onClose)));
-  // What was on the page when the dialog opened.
-  const [{ id, revision }] = useState(repair);
-  const [includeLater, setIncludeLater] = useState(false);
-  const [sendNewEffects, setSendNewEffects] = useState(false);
+  const { id, revision } = repair;
+  const form = useForm({ includeLater: false, sendNewEffects: false, reason: "" });
   return (
-    <ReasonDialog
+    <FormDialog
       title={`Apply repair ${id}`}
       description={consequenceOf(repair)}
       action="Apply"
-      sending={apply}
-      onSend={(reason) => apply.mutate({ id, revision, reason, includeLater, sendNewEffects })}
+      form={form}
+      onSend={(values) => apply.mutateAsync({ id, revision, ...values })}
       onClose={onClose}
     >
       <CheckField
         label="Do not ask again about later requests"
         hint="Requests since the plan are always included. Without this, nothing is written if their outcome changes too."
-        checked={includeLater}
-        onChange={({ target }) => setIncludeLater(target.checked)}
+        {...form.field("includeLater")}
       />
       {repair.counts.newEffects > 0 && (
         <CheckField
           label={`Send ${plural(repair.counts.newEffects, "new effect")}`}
-          checked={sendNewEffects}
-          onChange={({ target }) => setSendNewEffects(target.checked)}
+          {...form.field("sendNewEffects")}
         />
       )}
-    </ReasonDialog>
+      <ReasonField form={form} />
+    </FormDialog>
   );
 }
 
 function CancelDialog({ repair: { id, state }, onClose }: DialogProps) {
   const cancel = useMutation(useTRPC().repairs.cancel.mutationOptions(useDone(onClose)));
-  const [force, setForce] = useState(false);
+  const form = useForm({ force: false, reason: "" });
   const isWriting = state === "applying" || state === "rolling-back";
   return (
-    <ReasonDialog
+    <FormDialog
       title={isWriting ? `Stop repair ${id}` : `Discard plan ${id}`}
       description={
         isWriting
@@ -104,18 +107,18 @@ function CancelDialog({ repair: { id, state }, onClose }: DialogProps) {
       action={isWriting ? "Stop" : "Discard"}
       look="danger"
       leave="Close"
-      sending={cancel}
-      onSend={(reason) => cancel.mutate({ id, reason, force })}
+      form={form}
+      onSend={(values) => cancel.mutateAsync({ id, ...values })}
       onClose={onClose}
     >
       {isWriting && (
         <CheckField
           label="Serve requests at once, without rolling back"
           hint="Clients may then see a part of the repair."
-          checked={force}
-          onChange={({ target }) => setForce(target.checked)}
+          {...form.field("force")}
         />
       )}
-    </ReasonDialog>
+      <ReasonField form={form} />
+    </FormDialog>
   );
 }

@@ -1,15 +1,17 @@
 "use client";
-import { useInfiniteQuery, useMutation } from "@tanstack/react-query";
-import { type FormEvent, useEffect } from "react";
+import { infiniteQueryOptions, useInfiniteQuery, useMutation, useQueryClient } from "@tanstack/react-query";
+import { useEffect } from "react";
 import { useTRPC, useTRPCClient } from "@/live/trpc";
 import { plural } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
 import { TextField } from "@/ui/field";
+import { Form, FormError, SubmitButton } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { Empty } from "@/ui/page";
 import { Time } from "@/ui/time";
-import { useDraft } from "../shell/use-draft";
+import { useFormDraft } from "../shell/use-draft";
 import { usePermission } from "../shell/use-permission";
 import { AuditedValues } from "./audited-values";
 import { ChangesTable } from "./changes-table";
@@ -19,33 +21,54 @@ import type { Filter } from "./types";
 
 const PAGE = 50;
 
+type Search = { filter: Filter; at: number };
+
+const searchQuery = (client: ReturnType<typeof useTRPCClient>, { filter, at }: Search) =>
+  infiniteQueryOptions({
+    queryKey: ["history search", at],
+    queryFn: ({ pageParam: after }) => client.history.search.query({ filter, after, limit: PAGE }),
+    initialPageParam: undefined as string | undefined,
+    getNextPageParam: ({ next }) => next,
+    staleTime: "static",
+    retry: false,
+  });
+
 export function SearchSection() {
-  const [typed, setTyped] = useDraft<Readonly<Record<string, string>>>("history fields", {});
-  const [search, setSearch] = useDraft<{ filter: Filter; at: number } | null>("history search", null);
-  const [selected, select] = useDraft<readonly string[]>("history selection", []);
-  function submit(event: FormEvent<HTMLFormElement>) {
-    event.preventDefault();
-    select([]);
-    setSearch({ filter: filterOf(new FormData(event.currentTarget)), at: Date.now() });
+  const [client, queryClient] = [useTRPCClient(), useQueryClient()];
+  // The filter may name an end user, so it stays out of the URL.
+  const form = useForm({
+    filter: {} as Record<string, string>,
+    search: null as Search | null,
+    selected: [] as string[],
+  });
+  useFormDraft(form, "history search");
+  const { search, selected } = form.values;
+  async function send() {
+    const next = { filter: filterOf(form.getValues("filter")), at: Date.now() };
+    form.setValue("selected", []);
+    form.setValue("search", null);
+    await queryClient.fetchInfiniteQuery(searchQuery(client, next));
+    form.setValue("search", next);
   }
   return (
     <div className="flex flex-col gap-3">
-      <form onSubmit={submit} className="grid grid-cols-2 items-end gap-3 md:grid-cols-4 xl:grid-cols-6">
-        {filterFields.map((field) => (
-          <TextField
-            key={field.name}
-            {...field}
-            value={typed[field.name] ?? ""}
-            onChange={({ target }) => setTyped({ ...typed, [field.name]: target.value })}
-            className="min-w-0"
-            autoComplete="off"
-          />
+      <Form form={form} onSend={send} className="grid grid-cols-2 items-start gap-3 md:grid-cols-4 xl:grid-cols-6">
+        {filterFields.map(({ name, ...field }) => (
+          <TextField key={name} {...field} className="min-w-0" autoComplete="off" {...form.field(`filter.${name}`)} />
         ))}
-        <Button type="submit" className="justify-self-start">
+        <SubmitButton look="secondary" className="justify-self-start md:mt-5">
           Search
-        </Button>
-      </form>
-      {search && <Results key={search.at} {...search} ids={new Set(selected)} onSelect={select} />}
+        </SubmitButton>
+        <FormError className="col-span-full" />
+      </Form>
+      {search && (
+        <Results
+          key={search.at}
+          {...search}
+          ids={new Set(selected)}
+          onSelect={(ids) => form.setValue("selected", [...ids])}
+        />
+      )}
     </div>
   );
 }
@@ -60,14 +83,7 @@ interface ResultsProps {
 function Results({ filter, at, ids, onSelect }: ResultsProps) {
   const client = useTRPCClient();
   const mayPlan = usePermission("repair.plan");
-  const { data, error, hasNextPage, fetchNextPage, isFetching } = useInfiniteQuery({
-    queryKey: ["history search", at],
-    queryFn: ({ pageParam: after }) => client.history.search.query({ filter, after, limit: PAGE }),
-    initialPageParam: undefined as string | undefined,
-    getNextPageParam: ({ next }) => next,
-    staleTime: "static",
-    retry: false,
-  });
+  const { data, error, hasNextPage, fetchNextPage, isFetching } = useInfiniteQuery(searchQuery(client, { filter, at }));
   // One call reads the history for a few seconds, and may find nothing in that time.
   const isUnfinished = hasNextPage && !isFetching && error === null && data?.pages.at(-1)?.changes.length === 0;
   useEffect(() => {
@@ -119,7 +135,7 @@ function PastObject({ object, at }: { object: string; at: string }) {
       label="Show the object at the end of this range"
       sending={read}
       isMasked={data !== undefined && data.maskedFields.length > 0}
-      onRead={(reading, onSuccess) => read.mutate({ object, at, ...reading }, { onSuccess })}
+      onRead={(reading) => read.mutateAsync({ object, at, ...reading })}
     >
       {data && (
         <p className="break-all">

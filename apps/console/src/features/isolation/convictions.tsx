@@ -1,13 +1,14 @@
 "use client";
 /** Replicas and acceptance test servers that were caught lying, and the progress of their replacement. */
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { Conviction } from "@/live/types";
 import { Button } from "@/ui/button";
 import { ConfirmButton } from "@/ui/forms/confirm";
+import { useDialog } from "@/ui/forms/dialog-host";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { CommandLine } from "@/ui/hash";
 import { Empty, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
@@ -15,10 +16,8 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import type { Tone } from "@/ui/tone";
 import { Unavailable } from "@/ui/unavailable";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
-import { usePermission } from "../shell/use-permission";
 import { Why } from "../nodes/state-notes";
+import { usePermission } from "../shell/use-permission";
 
 const tones: Record<Conviction["state"], Tone> = {
   waiting: "bad",
@@ -48,7 +47,8 @@ export function Convictions({ className }: { className: string }) {
   const trpc = useTRPC();
   const { data, error } = useQuery({ ...trpc.convictions.list.queryOptions(), refetchInterval: beatMs });
   const mayChange = usePermission("server.isolate");
-  const [decision, setDecision] = useState<Decision | null>(null);
+  const open = useDialog();
+  const decide = (decision: Decision) => open((close) => <DecisionDialog decision={decision} onClose={close} />);
   const all = data?.convictions ?? [];
   const closed = all.filter(({ endedAt }) => endedAt !== null).slice(0, CLOSED_SHOWN);
   const shown = [...all.filter(({ endedAt }) => endedAt === null), ...closed];
@@ -64,11 +64,10 @@ export function Convictions({ className }: { className: string }) {
               A replica or acceptance test server that is caught lying is isolated, rebuilt and readmitted.
             </Empty>
           ) : (
-            <ConvictionsTable convictions={shown} onDecide={mayChange ? setDecision : undefined} />
+            <ConvictionsTable convictions={shown} onDecide={mayChange ? decide : undefined} />
           )}
         </>
       )}
-      {decision && <DecisionDialog decision={decision} onClose={() => setDecision(null)} />}
     </Section>
   );
 }
@@ -165,7 +164,7 @@ function ConvictionsTable({ convictions, onDecide }: TableProps) {
 function DecisionDialog({ decision: { kind, server }, onClose }: { decision: Decision; onClose: () => void }) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
-  const reason = useReason();
+
   const options = {
     onSuccess: onClose,
     onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.convictions.pathKey() }),
@@ -175,16 +174,13 @@ function DecisionDialog({ decision: { kind, server }, onClose }: { decision: Dec
   const sending = kind === "replace" ? replace : dismiss;
   const { label, description } = decisions[kind];
   return (
-    <FormDialog
+    <ReasonDialog
       title={kind === "replace" ? `Replace ${server}` : `Dismiss the conviction of ${server}`}
       description={description}
       action={label}
-      sending={sending}
-      onSend={() => reason.isGiven() && sending.mutate({ server, reason: reason.text })}
+      onSend={(reason) => sending.mutateAsync({ server, reason })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt server conviction ${kind} ${server}`} />}
-    >
-      <ReasonField reason={reason} />
-    </FormDialog>
+    />
   );
 }

@@ -1,28 +1,27 @@
 "use client";
 /** Servers that were frozen for forensics instead of being shut down, and the policy for the next one found faulty. */
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { IsolationArchive, IsolationState } from "@/live/types";
 import { formatBytes } from "@/text/format";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
 import { ConfirmButton } from "@/ui/forms/confirm";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Hash } from "@/ui/hash";
 import { Empty, Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
-import { usePermission } from "../shell/use-permission";
 import { IsolateDialog } from "../nodes/isolate-dialog";
+import { usePermission } from "../shell/use-permission";
 
 export function Isolation({ className }: { className: string }) {
   const trpc = useTRPC();
   const { data, error } = useQuery({ ...trpc.isolation.show.queryOptions(), refetchInterval: beatMs });
   const mayIsolate = usePermission("server.isolate");
-  const [isAsking, setAsking] = useState(false);
+
   return (
     <Section
       id="isolation"
@@ -30,9 +29,9 @@ export function Isolation({ className }: { className: string }) {
       className={className}
       aside={
         mayIsolate && (
-          <Button size="sm" onClick={() => setAsking(true)}>
+          <DialogButton size="sm" dialog={(close) => <IsolateDialog onClose={close} />}>
             Isolate a server…
-          </Button>
+          </DialogButton>
         )
       }
     >
@@ -50,7 +49,6 @@ export function Isolation({ className }: { className: string }) {
           )}
         </>
       )}
-      {isAsking && <IsolateDialog onClose={() => setAsking(false)} />}
     </Section>
   );
 }

@@ -1,19 +1,18 @@
 "use client";
 /** The manager's running and recent jobs. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { Empty, PageHeader } from "@/ui/page";
 import { ProgressBar } from "@/ui/progress";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
-import { ReasonDialog } from "../shell/reason-dialog";
 
 type Job = Answers["jobs"]["show"];
 
@@ -21,11 +20,11 @@ const tones = { running: "accent", done: "good", cancelled: "idle", failed: "bad
 
 export function JobsPanel() {
   const { data, error } = useQuery({ ...useTRPC().jobs.list.queryOptions(), refetchInterval: beatMs });
-  const [chosen, choose] = useState<Job>();
+
   return (
     <>
       <PageHeader title="Jobs" sentence="Work that takes a while, such as repairs, degree changes and backups." />
-      {chosen && <CancelDialog job={chosen} onClose={() => choose(undefined)} />}
+
       {data === undefined || error ? (
         <Unavailable error={error} what="the jobs" />
       ) : data.length === 0 ? (
@@ -49,9 +48,13 @@ export function JobsPanel() {
                 </Cell>
                 <Cell className="text-right">
                   {job.mayCancel && (
-                    <Button size="sm" aria-label={`Cancel job ${job.id}`} onClick={() => choose(job)}>
+                    <DialogButton
+                      size="sm"
+                      aria-label={`Cancel job ${job.id}`}
+                      dialog={(close) => <CancelDialog job={job} onClose={close} />}
+                    >
                       Cancel…
-                    </Button>
+                    </DialogButton>
                   )}
                 </Cell>
               </Row>
@@ -71,8 +74,7 @@ function CancelDialog({ job: { id, title }, onClose }: { job: Job; onClose: () =
       description={`${inert(title)} may first finish or undo what it has begun.`}
       action="Cancel the job"
       leave="Close"
-      sending={cancel}
-      onSend={(reason) => cancel.mutate({ id, reason })}
+      onSend={(reason) => cancel.mutateAsync({ id, reason })}
       onClose={onClose}
     />
   );

@@ -1,15 +1,14 @@
 "use client";
 /** The maintenance windows of nodes, for node operators and for anyone who wonders why alerts are missing. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { MaintenanceWindow } from "@/live/types";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
 import { ConfirmButton } from "@/ui/forms/confirm";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Empty, Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -26,7 +25,7 @@ export function useMaintenance() {
 export function Maintenance({ className }: { className?: string }) {
   const { data, error } = useMaintenance();
   const mayPlan = usePermission("alert.silence");
-  const [isAdding, setAdding] = useState(false);
+
   return (
     <Section
       id="maintenance"
@@ -34,9 +33,9 @@ export function Maintenance({ className }: { className?: string }) {
       className={className ?? ""}
       aside={
         mayPlan && (
-          <Button size="sm" onClick={() => setAdding(true)}>
+          <DialogButton size="sm" dialog={(close) => <MaintenanceDialog onClose={close} />}>
             Schedule maintenance…
-          </Button>
+          </DialogButton>
         )
       }
     >
@@ -49,7 +48,6 @@ export function Maintenance({ className }: { className?: string }) {
       ) : (
         <MaintenanceTable windows={data} mayEnd={mayPlan} />
       )}
-      {isAdding && <MaintenanceDialog onClose={() => setAdding(false)} />}
     </Section>
   );
 }

@@ -12,7 +12,7 @@ import { rateOf, useTraffic } from "./use-traffic";
 export function Headline({ isDown, stale }: { isDown: boolean; stale: boolean }) {
   // The charts' default range, so that both share one query.
   const { data, isError } = useQuery({
-    ...useTRPC().cluster.trafficHistory.queryOptions(trafficInput(() => null)),
+    ...useTRPC().cluster.trafficHistory.queryOptions(trafficInput()),
     refetchInterval: beatMs,
   });
   const traffic = useTraffic(stale);

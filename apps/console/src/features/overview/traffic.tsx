@@ -1,7 +1,7 @@
 "use client";
 /** Throughput, errors, latency and attacks over a chosen range. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
+import { useQueryStates } from "nuqs";
 import { memo } from "react";
 import { beatMs } from "@/live/freshness";
 import { useLive } from "@/live/live-provider";
@@ -18,7 +18,7 @@ import { Section } from "@/ui/page";
 import { RangePicker } from "@/ui/range-picker";
 import { Time } from "@/ui/time";
 import { addressOfLog, type LogView } from "../requests/log";
-import { readRange, trafficInput, trafficRanges } from "./traffic-range";
+import { trafficInput, trafficRanges, trafficView } from "./traffic-range";
 
 type Summary = TrafficHistory["total"];
 
@@ -90,12 +90,11 @@ export const trafficFigures = {
 } as const satisfies Record<string, Figure>;
 
 export function Traffic({ stale }: { stale: boolean }) {
-  const parameters = useSearchParams();
-  const range = readRange(parameters.get("range"));
+  const [view, setView] = useQueryStates(trafficView);
   const zoom = useZoom();
   const trpc = useTRPC();
   const { data, error } = useQuery({
-    ...trpc.cluster.trafficHistory.queryOptions(trafficInput((name) => parameters.get(name))),
+    ...trpc.cluster.trafficHistory.queryOptions(trafficInput(view)),
     refetchInterval: ({ state }) => (zoom === null && (state.data?.step ?? 0) <= 10 ? beatMs : 10 * beatMs),
     placeholderData: keepPreviousData,
   });
@@ -109,8 +108,8 @@ export function Traffic({ stale }: { stale: boolean }) {
       <div className="mb-3 flex flex-wrap items-center gap-x-4 gap-y-1 text-ink-faint text-xs">
         <RangePicker
           ranges={trafficRanges}
-          value={range.value}
-          onChange={(value) => window.history.replaceState(null, "", `/?range=${value}`)}
+          value={view.range}
+          onChange={(range) => setView({ range, from: null, to: null })}
         />
         {zoom === null && data && (
           <span>

@@ -2,81 +2,78 @@
 /** The dialogs in which an administrator changes an existing user's access. */
 import { shellWord } from "@redoubt/shared";
 import { useMutation } from "@tanstack/react-query";
-import { type ReactNode, useState } from "react";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Person } from "@/live/types";
 import { SelectField } from "@/ui/field";
+import { ReasonField } from "@/ui/forms/fields";
+import { FormDialog, type FormDialogProps } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
-import { FormDialog, type FormDialogProps } from "../shell/form-dialog";
-import { ReasonDialog } from "../shell/reason-dialog";
 import { useOwnName } from "../shell/use-permission";
 import { EndingGrants } from "./ending-grants";
 import { type HandOver, HandOverFields } from "./hand-over-fields";
-import { peopleCommand, roleOf, roleOptions } from "./words";
+import { peopleCommand, roleOptions } from "./words";
 
 interface AccessDialogProps {
   person: Person;
   onClose: () => void;
 }
 
-type FrameProps = Omit<FormDialogProps, "children"> & { command: string; children?: ReactNode };
+type FrameProps = Omit<FormDialogProps<object>, "form"> & { command: string };
 
 const useOptions = (onClose: () => void) => useRefresh(useTRPC().people.pathKey(), onClose);
 
-function AccessDialog({ command, children, ...dialog }: FrameProps) {
-  return (
-    <FormDialog {...dialog} after={<CommandLine command={command} />}>
-      {children}
-    </FormDialog>
-  );
+/** It has no fields. */
+function AccessDialog({ command, ...dialog }: FrameProps) {
+  return <FormDialog {...dialog} form={useForm<object>({})} after={<CommandLine command={command} />} />;
 }
 
 export function RoleDialog({ person: { email, role: before }, onClose }: AccessDialogProps) {
   const setRole = useMutation(useTRPC().people.setRole.mutationOptions(useOptions(onClose)));
-  const [role, choose] = useState(before);
+  const form = useForm({ role: before });
+  const { role } = form.values;
   return (
-    <AccessDialog
+    <FormDialog
       title={`Role of ${email}`}
       description="Their sessions are revoked, and they log in again with the new role."
       action="Change role"
-      command={peopleCommand("role", email, role)}
-      sending={setRole}
-      onSend={() => setRole.mutate({ email, role })}
+      after={<CommandLine command={peopleCommand("role", email, role)} />}
+      form={form}
+      onSend={() => setRole.mutateAsync({ email, role })}
       onClose={onClose}
     >
-      <SelectField
-        label="Role"
-        value={role}
-        onChange={(event) => choose(roleOf(event.target.value))}
-        options={roleOptions}
-      />
+      <SelectField label="Role" {...form.field("role")} options={roleOptions} />
       <EndingGrants email={email} newRole={role} />
-    </AccessDialog>
+    </FormDialog>
   );
 }
 
 export function DisableDialog({ person: { email }, onClose }: AccessDialogProps) {
   const disable = useMutation(useTRPC().people.disable.mutationOptions(useOptions(onClose)));
-  const [handOver, setHandOver] = useState<HandOver>({ to: useOwnName() ?? "", subscriptionIds: [] });
+  const form = useForm({ handOver: { to: useOwnName() ?? "", subscriptionIds: [] } as HandOver, reason: "" });
+  const { handOver } = form.values;
   const commands = [
     ...handOver.subscriptionIds.map((id) => `npx redoubt alert subscription hand-over ${id} ${shellWord(handOver.to)}`),
     peopleCommand("disable", email, "--reason", "…"),
   ];
   return (
-    <ReasonDialog
+    <FormDialog
       title={`Disable ${email}`}
       description="Their sessions are revoked, and they cannot log in until the account is enabled again. Their audit entries are kept."
       action="Disable"
       look="danger"
       after={<CommandLine command={commands.join(" && ")} />}
-      sending={disable}
-      onSend={(reason) => disable.mutate({ email, reason, ...(handOver.subscriptionIds.length > 0 && { handOver }) })}
+      form={form}
+      onSend={({ reason }) =>
+        disable.mutateAsync({ email, reason, ...(handOver.subscriptionIds.length > 0 && { handOver }) })
+      }
       onClose={onClose}
     >
       <EndingGrants email={email} newRole={null} />
-      <HandOverFields email={email} value={handOver} onChange={setHandOver} />
-    </ReasonDialog>
+      <HandOverFields email={email} value={handOver} onChange={(value) => form.setValue("handOver", value)} />
+      <ReasonField form={form} />
+    </FormDialog>
   );
 }
 
@@ -88,8 +85,7 @@ export function EnableDialog({ person: { email }, onClose }: AccessDialogProps) 
       description="They can log in again with the password and second factor they had, and their alert subscriptions resume."
       action="Enable"
       command={peopleCommand("enable", email)}
-      sending={enable}
-      onSend={() => enable.mutate({ email })}
+      onSend={() => enable.mutateAsync({ email })}
       onClose={onClose}
     />
   );
@@ -104,8 +100,7 @@ export function SecondFactorDialog({ person: { email }, onClose }: AccessDialogP
       action="Reset"
       look="danger"
       command={peopleCommand("reset-second-factor", email)}
-      sending={remove}
-      onSend={() => remove.mutate({ email })}
+      onSend={() => remove.mutateAsync({ email })}
       onClose={onClose}
     />
   );
@@ -119,8 +114,7 @@ export function LogOutDialog({ person: { email, sessions }, onClose }: AccessDia
       description={`Revokes ${sessions.length === 1 ? "their session" : `all their ${sessions.length} sessions`}. They can log in again.`}
       action="Log out"
       command={peopleCommand("log-out", email)}
-      sending={end}
-      onSend={() => end.mutate({ email })}
+      onSend={() => end.mutateAsync({ email })}
       onClose={onClose}
     />
   );

@@ -1,10 +1,9 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
 import { useTRPC } from "@/live/trpc";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Empty, PageHeader, Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
-import { useAction } from "../shell/use-action";
 import { usePermission } from "../shell/use-permission";
 import { Tokens } from "../tokens/tokens";
 import { InviteDialog } from "./link-dialogs";
@@ -19,7 +18,7 @@ export function PeoplePanel() {
   const trpc = useTRPC();
   const { data, error } = useQuery({ ...trpc.people.list.queryOptions(), refetchInterval: pollAgainMs });
   const mayManage = usePermission("people.manage");
-  const [isInviting, setInviting] = useAction("invite");
+
   return (
     <>
       <PageHeader
@@ -27,9 +26,9 @@ export function PeoplePanel() {
         sentence="Everybody who can administer this cluster: its users, their API tokens and their sessions."
         actions={
           mayManage && (
-            <Button look="primary" onClick={() => setInviting(true)}>
+            <DialogButton look="primary" action="invite" dialog={(close) => <InviteDialog onClose={close} />}>
               Invite…
-            </Button>
+            </DialogButton>
           )
         }
       />
@@ -53,7 +52,6 @@ export function PeoplePanel() {
           {mayManage && <SignOnSection />}
         </div>
       )}
-      {isInviting && <InviteDialog onClose={() => setInviting(false)} />}
     </>
   );
 }

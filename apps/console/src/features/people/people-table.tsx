@@ -1,8 +1,8 @@
 "use client";
 import { ChevronDown } from "lucide-react";
-import { useState } from "react";
 import type { Person } from "@/live/types";
 import { inert } from "@/text/inert";
+import { useDialog } from "@/ui/forms/dialog-host";
 import { Menu } from "@/ui/menu";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -11,18 +11,12 @@ import { useOwnName, usePermission } from "../shell/use-permission";
 import { DisableDialog, EnableDialog, LogOutDialog, RoleDialog, SecondFactorDialog } from "./access-dialogs";
 import { PasswordLinkDialog } from "./link-dialogs";
 
-/** The action in progress and its target user, as of when it began. */
-interface Order {
-  Dialog: (props: { person: Person; onClose: () => void }) => React.ReactNode;
-  person: Person;
-}
+type PersonDialog = (props: { person: Person; onClose: () => void }) => React.ReactNode;
 
-const LinkDialog: Order["Dialog"] = ({ person, onClose }) => (
-  <PasswordLinkDialog email={person.email} onClose={onClose} />
-);
+const LinkDialog: PersonDialog = ({ person, onClose }) => <PasswordLinkDialog email={person.email} onClose={onClose} />;
 
 /** Only the actions that would change something. Users cannot lock themselves out. */
-function ordersFor(person: Person, isSelf: boolean): readonly (readonly [string, Order["Dialog"]])[] {
+function ordersFor(person: Person, isSelf: boolean): readonly (readonly [string, PersonDialog])[] {
   const isDisabled = person.state === "disabled";
   return [
     ...(isDisabled ? [["Enable…", EnableDialog] as const] : [["New password link…", LinkDialog] as const]),
@@ -36,50 +30,47 @@ function ordersFor(person: Person, isSelf: boolean): readonly (readonly [string,
 export function PeopleTable({ people }: { people: readonly Person[] }) {
   const mayManage = usePermission("people.manage");
   const ownName = useOwnName();
-  const [order, setOrder] = useState<Order | null>(null);
+  const open = useDialog();
   return (
-    <>
-      <Table label="People" stacks>
-        <Head titles={["User", "Role", "Status", "Second factor", "Sessions", mayManage && { unseen: "Action" }]} />
-        <tbody>
-          {people.map((person) => (
-            <Row key={person.email} className="hover:bg-hover/60">
-              <RowHeader className="max-w-96 break-words">
-                {inert(person.name)}
-                {person.email === ownName && <span className="font-normal text-ink-faint"> (you)</span>}
-                <span className="block font-normal text-ink-soft text-xs">{inert(person.email)}</span>
-              </RowHeader>
-              <Cell data-label="Role">{person.role}</Cell>
-              <Cell data-label="Status">
-                <StateOf person={person} />
+    <Table label="People" stacks>
+      <Head titles={["User", "Role", "Status", "Second factor", "Sessions", mayManage && { unseen: "Action" }]} />
+      <tbody>
+        {people.map((person) => (
+          <Row key={person.email} className="hover:bg-hover/60">
+            <RowHeader className="max-w-96 break-words">
+              {inert(person.name)}
+              {person.email === ownName && <span className="font-normal text-ink-faint"> (you)</span>}
+              <span className="block font-normal text-ink-soft text-xs">{inert(person.email)}</span>
+            </RowHeader>
+            <Cell data-label="Role">{person.role}</Cell>
+            <Cell data-label="Status">
+              <StateOf person={person} />
+            </Cell>
+            <Cell data-label="Second factor">
+              {person.hasSecondFactor ? <Status tone="good">on</Status> : <Status tone="idle">off</Status>}
+            </Cell>
+            <Cell data-label="Sessions">{person.sessions.length === 0 ? "none" : person.sessions.length}</Cell>
+            {mayManage && (
+              <Cell className="text-right">
+                <Menu
+                  label={`Change ${person.email}`}
+                  trigger={
+                    <>
+                      Change
+                      <ChevronDown aria-hidden className="size-3.5" />
+                    </>
+                  }
+                  items={ordersFor(person, person.email === ownName).map(([label, Dialog]) => ({
+                    label,
+                    onSelect: () => open((close) => <Dialog person={person} onClose={close} />),
+                  }))}
+                />
               </Cell>
-              <Cell data-label="Second factor">
-                {person.hasSecondFactor ? <Status tone="good">on</Status> : <Status tone="idle">off</Status>}
-              </Cell>
-              <Cell data-label="Sessions">{person.sessions.length === 0 ? "none" : person.sessions.length}</Cell>
-              {mayManage && (
-                <Cell className="text-right">
-                  <Menu
-                    label={`Change ${person.email}`}
-                    trigger={
-                      <>
-                        Change
-                        <ChevronDown aria-hidden className="size-3.5" />
-                      </>
-                    }
-                    items={ordersFor(person, person.email === ownName).map(([label, Dialog]) => ({
-                      label,
-                      onSelect: () => setOrder({ Dialog, person }),
-                    }))}
-                  />
-                </Cell>
-              )}
-            </Row>
-          ))}
-        </tbody>
-      </Table>
-      {order !== null && <order.Dialog person={order.person} onClose={() => setOrder(null)} />}
-    </>
+            )}
+          </Row>
+        ))}
+      </tbody>
+    </Table>
   );
 }
 

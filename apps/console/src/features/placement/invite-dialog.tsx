@@ -2,25 +2,17 @@
 /** Invites a host, shows its token once, and follows its join. */
 import { shellWord } from "@redoubt/shared";
 import { useMutation } from "@tanstack/react-query";
-import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { CheckField, TextField } from "@/ui/field";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine, CopyButton } from "@/ui/hash";
 import { Time } from "@/ui/time";
-import { FormDialog } from "../shell/form-dialog";
-import {
-  defaultRoles,
-  type ListedNode,
-  type NodeRole,
-  nodeRoles,
-  roleWords,
-  useNodeList,
-  useNodesRefresh,
-} from "./node-list";
+import { defaultRoles, type ListedNode, nodeRoles, roleWords, useNodeList, useNodesRefresh } from "./node-list";
 
 export type LostNode = Pick<ListedNode, "name" | "roles" | "domain" | "slots">;
 
@@ -35,18 +27,19 @@ export interface InviteDialogProps {
 export function InviteDialog({ replaces, onContinue, onClose }: InviteDialogProps) {
   const invite = useMutation(useTRPC().nodes.invite.mutationOptions(useNodesRefresh()));
   const list = useNodeList();
-  const [typedName, setName] = useState("");
-  const [typedDomain, setDomain] = useState(
-    replaces && ![replaces.name, "local"].includes(replaces.domain) ? replaces.domain : "",
-  );
-  const [roles, setRoles] = useState<readonly NodeRole[]>(replaces?.roles ?? defaultRoles);
+  const form = useForm({
+    name: "",
+    domain: replaces && ![replaces.name, "local"].includes(replaces.domain) ? replaces.domain : "",
+    roles: [...(replaces?.roles ?? defaultRoles)],
+  });
+  const { roles } = form.values;
   const title = replaces ? `Replace ${replaces.name}` : "Add a node";
   if (invite.data)
     return (
       <Joining title={title} invited={invite.data} replaces={replaces} onContinue={onContinue} onClose={onClose} />
     );
   if (list?.joinAddress === null) return <NoAddress onClose={onClose} />;
-  const [name, domain] = [typedName.trim(), typedDomain.trim()];
+  const [name, domain] = [form.values.name.trim(), form.values.domain.trim()];
   const flags = `--roles ${roleWords(roles).join(",") || "ROLES"}${domain && ` --domain ${shellWord(domain)}`}`;
   return (
     <FormDialog
@@ -57,62 +50,35 @@ export function InviteDialog({ replaces, onContinue, onClose }: InviteDialogProp
           : "You get a token with which one host can join within 15 minutes."
       }
       action="Create token"
-      sending={invite}
-      onSend={() => invite.mutate({ name, roles: [...roles], domain: domain || undefined, slots: replaces?.slots })}
+      form={form}
+      onSend={() => invite.mutateAsync({ name, roles, domain: domain || undefined, slots: replaces?.slots })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt node invite ${name === "" ? "NAME" : shellWord(name)} ${flags}`} />}
     >
-      {(problems) => (
-        <>
-          <TextField
-            label="Name"
-            hint="Of the new node: lower-case letters, digits and hyphens. An open invitation for this name is replaced."
-            value={typedName}
-            onChange={({ target }) => setName(target.value)}
-            error={problems.name}
-            autoComplete="off"
-            required
-          />
-          <RolesField roles={roles} onChange={setRoles} error={problems.roles} />
-          <TextField
-            label="Failure domain"
-            hint="Hosts that can fail together, such as those of one rack, share a domain. Empty: a domain of its own."
-            value={typedDomain}
-            onChange={({ target }) => setDomain(target.value)}
-            error={problems.domain}
-            autoComplete="off"
-          />
-        </>
-      )}
+      <TextField
+        label="Name"
+        hint="Of the new node: lower-case letters, digits and hyphens. An open invitation for this name is replaced."
+        autoComplete="off"
+        {...form.field("name", { required: true })}
+      />
+      <fieldset>
+        <legend className="mb-2 font-medium text-ink-soft text-xs">Roles</legend>
+        <div className="grid gap-3 sm:grid-cols-2">
+          {nodeRoles.map(({ role, word, hint }) => (
+            <CheckField key={role} label={word} hint={hint} value={role} {...form.register("roles")} />
+          ))}
+        </div>
+        {form.formState.errors.roles && (
+          <Banner tone="bad" title={form.formState.errors.roles.message} className="mt-3" urgent />
+        )}
+      </fieldset>
+      <TextField
+        label="Failure domain"
+        hint="Hosts that can fail together, such as those of one rack, share a domain. Empty: a domain of its own."
+        {...form.field("domain")}
+        autoComplete="off"
+      />
     </FormDialog>
-  );
-}
-
-interface RolesFieldProps {
-  roles: readonly NodeRole[];
-  onChange: (roles: readonly NodeRole[]) => void;
-  error: string | undefined;
-}
-
-function RolesField({ roles, onChange, error }: RolesFieldProps) {
-  return (
-    <fieldset>
-      <legend className="mb-2 font-medium text-ink-soft text-xs">Roles</legend>
-      <div className="grid gap-3 sm:grid-cols-2">
-        {nodeRoles.map(({ role, word, hint }) => (
-          <CheckField
-            key={role}
-            label={word}
-            hint={hint}
-            checked={roles.includes(role)}
-            onChange={({ target }) =>
-              onChange(target.checked ? [...roles, role] : roles.filter((each) => each !== role))
-            }
-          />
-        ))}
-      </div>
-      {error !== undefined && <Banner tone="bad" title={error} className="mt-3" urgent />}
-    </fieldset>
   );
 }
 
@@ -183,7 +149,11 @@ function Joining({ title, invited, replaces, onContinue, onClose }: JoiningProps
         <div className="flex justify-between gap-3">
           <Button onClick={onClose}>Close</Button>
           {mayContinue && (
-            <Button look="primary" disabled={!hasJoined} onClick={() => onContinue(name)}>
+            <Button
+              look="primary"
+              disabledReason={!hasJoined && `${name} has not joined yet.`}
+              onClick={() => onContinue(name)}
+            >
               Review the move…
             </Button>
           )}

@@ -1,17 +1,18 @@
 "use client";
 /** Previews the removal of a node, or a rebalancing, and starts exactly the moves that it shows. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { Banner } from "@/ui/banner";
-import { CheckField, SelectField } from "@/ui/field";
+import { CheckField, type CheckFieldProps, SelectField } from "@/ui/field";
+import { afterPreview } from "@/ui/forms/form";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Unavailable } from "@/ui/unavailable";
-import { FormDialog } from "../shell/form-dialog";
 import { useNodeList, useNodesRefresh } from "./node-list";
 
 type Preview = Answers["nodes"]["plan"];
@@ -24,18 +25,24 @@ export interface MoveDialogProps {
   onClose: () => void;
 }
 
-export function MoveDialog({ name, target, onClose }: MoveDialogProps) {
-  const trpc = useTRPC();
-  const others = useNodeList()?.nodes.filter((node) => node.name !== name) ?? [];
-  const [to, setTo] = useState(target);
-  const [force, setForce] = useState(false);
-  // A plan that can be started holds still. One that is blocked is made again, because the cause may pass.
-  const { data: preview, error } = useQuery({
-    ...trpc.nodes.plan.queryOptions({ name, to, force }),
+/** A plan that can be started holds still. One that is blocked is made again, because the cause may pass. */
+export const usePlan = (input: { name?: string; server?: string; to?: string; force: boolean }) =>
+  useQuery({
+    ...useTRPC().nodes.plan.queryOptions(input),
     gcTime: 0,
     refetchOnWindowFocus: false,
     refetchInterval: ({ state }) => (state.data?.blockers.length === 0 ? false : beatMs),
   });
+
+export const obstacleOf = (preview: Preview | undefined) => Boolean(preview?.blockers.length) && "The plan is blocked.";
+
+export function MoveDialog({ name, target, onClose }: MoveDialogProps) {
+  const trpc = useTRPC();
+  const others = useNodeList()?.nodes.filter((node) => node.name !== name) ?? [];
+  const form = useForm({ to: target ?? "", force: false });
+  const [to, force] = [form.values.to || undefined, form.values.force];
+  const plan = usePlan({ name, to, force });
+  const { data: preview, error } = plan;
   const options = { ...useNodesRefresh(), onSuccess: onClose };
   const remove = useMutation(trpc.nodes.remove.mutationOptions(options));
   const rebalance = useMutation(trpc.nodes.rebalance.mutationOptions(options));
@@ -51,9 +58,14 @@ export function MoveDialog({ name, target, onClose }: MoveDialogProps) {
       }
       action={name === undefined ? "Rebalance" : "Remove node"}
       look={name === undefined ? "primary" : "danger"}
-      isReady={preview?.blockers.length === 0 && (name !== undefined || preview.moves.length > 0)}
-      sending={name === undefined ? rebalance : remove}
-      onSend={() => (name === undefined ? rebalance.mutate(confirmed) : remove.mutate({ name, to, ...confirmed }))}
+      {...afterPreview(
+        plan,
+        obstacleOf(preview) || (name === undefined && preview?.moves.length === 0 && "There is nothing to do."),
+      )}
+      form={form}
+      onSend={() =>
+        name === undefined ? rebalance.mutateAsync(confirmed) : remove.mutateAsync({ name, to, ...confirmed })
+      }
       onClose={onClose}
       after={<CommandLine command={`npx redoubt node ${command}${force ? " --force" : ""}`} />}
     >
@@ -64,23 +76,21 @@ export function MoveDialog({ name, target, onClose }: MoveDialogProps) {
             { value: "", label: "The best node for each" },
             ...others.map((node) => ({ value: node.name, label: node.name })),
           ]}
-          value={to ?? ""}
-          onChange={({ target }) => setTo(target.value || undefined)}
+          {...form.field("to")}
         />
       )}
       {preview === undefined ? <Unavailable error={error} what="the plan" /> : <MovePlan preview={preview} />}
-      {(force || preview?.needsForce) && <ForceMove force={force} onChange={setForce} />}
+      {(force || preview?.needsForce) && <ForceMove {...form.field("force")} />}
     </FormDialog>
   );
 }
 
-export function ForceMove({ force, onChange }: { force: boolean; onChange: (force: boolean) => void }) {
+export function ForceMove(field: Omit<CheckFieldProps, "label">) {
   return (
     <CheckField
       label="Force"
       hint="Start a regulator with empty request logs. The application's data is not affected."
-      checked={force}
-      onChange={({ target }) => onChange(target.checked)}
+      {...field}
     />
   );
 }

@@ -1,40 +1,36 @@
 "use client";
 /** Previews the replacement of a server that is down, and starts exactly the move that it shows. */
-import { useMutation, useQuery } from "@tanstack/react-query";
-import { useState } from "react";
-import { beatMs } from "@/live/freshness";
+import { useMutation } from "@tanstack/react-query";
 import { useTRPC } from "@/live/trpc";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { afterPreview } from "@/ui/forms/form";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
 import { Unavailable } from "@/ui/unavailable";
-import { FormDialog } from "../shell/form-dialog";
 import { usePermission } from "../shell/use-permission";
-import { ForceMove, MovePlan } from "./move-dialog";
+import { ForceMove, MovePlan, obstacleOf, usePlan } from "./move-dialog";
 import { useNodesRefresh } from "./node-list";
 
 export function ReplaceButton({ server, size }: { server: string; size: "sm" | "md" }) {
-  const mayManage = usePermission("node.manage");
-  const [isOpen, setOpen] = useState(false);
-  if (!mayManage) return null;
+  if (!usePermission("node.manage")) return null;
   return (
-    <>
-      <Button size={size} aria-label={`Replace ${server}`} onClick={() => setOpen(true)}>
-        Replace…
-      </Button>
-      {isOpen && <ReplaceDialog server={server} onClose={() => setOpen(false)} />}
-    </>
+    <DialogButton
+      size={size}
+      aria-label={`Replace ${server}`}
+      dialog={(close) => <ReplaceDialog server={server} onClose={close} />}
+    >
+      Replace…
+    </DialogButton>
   );
 }
 
 function ReplaceDialog({ server, onClose }: { server: string; onClose: () => void }) {
   const trpc = useTRPC();
-  const [force, setForce] = useState(false);
-  const { data: preview, error } = useQuery({
-    ...trpc.nodes.plan.queryOptions({ server, force }),
-    gcTime: 0,
-    refetchOnWindowFocus: false,
-    refetchInterval: ({ state }) => (state.data?.blockers.length === 0 ? false : beatMs),
-  });
+  const form = useForm({ force: false });
+  const { force } = form.values;
+  const plan = usePlan({ server, force });
+  const { data: preview, error } = plan;
   const replace = useMutation(trpc.nodes.replaceServer.mutationOptions({ ...useNodesRefresh(), onSuccess: onClose }));
   return (
     <FormDialog
@@ -42,14 +38,14 @@ function ReplaceDialog({ server, onClose }: { server: string; onClose: () => voi
       description="A new server starts under the same name and takes its place in the group. The page Nodes shows the progress."
       action="Replace"
       look="danger"
-      isReady={preview?.blockers.length === 0}
-      sending={replace}
-      onSend={() => replace.mutate({ server, force, previewId: preview?.previewId })}
+      {...afterPreview(plan, obstacleOf(preview))}
+      form={form}
+      onSend={() => replace.mutateAsync({ server, force, previewId: preview?.previewId })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt server replace ${server}${force ? " --force" : ""}`} />}
     >
       {preview === undefined ? <Unavailable error={error} what="the plan" /> : <MovePlan preview={preview} />}
-      {(force || preview?.needsForce) && <ForceMove force={force} onChange={setForce} />}
+      {(force || preview?.needsForce) && <ForceMove {...form.field("force")} />}
     </FormDialog>
   );
 }

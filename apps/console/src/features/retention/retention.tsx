@@ -7,8 +7,8 @@ import type { Answers } from "@/live/types";
 import { formatBytes, formatCount, formatDuration } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
 import { type Fact, Facts } from "@/ui/facts";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { NameLink } from "@/ui/link";
 import { Section } from "@/ui/page";
 import { Status } from "@/ui/status";
@@ -16,7 +16,6 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { LongActions } from "../shell/long-actions";
-import { useAction } from "../shell/use-action";
 import { usePermission } from "../shell/use-permission";
 import { PolicyDialog } from "./policy-dialog";
 
@@ -31,7 +30,7 @@ const useRetention = () => useQuery({ ...useTRPC().retention.show.queryOptions()
 export function RetentionPolicy({ className }: { className: string }) {
   const { data, error } = useRetention();
   const mayChange = usePermission("retention.manage");
-  const [isOpen, setOpen] = useAction("retention");
+
   return (
     <Section
       id="retention"
@@ -40,9 +39,13 @@ export function RetentionPolicy({ className }: { className: string }) {
       aside={
         mayChange &&
         data && (
-          <Button size="sm" onClick={() => setOpen(true)}>
+          <DialogButton
+            size="sm"
+            action="retention"
+            dialog={(close) => <PolicyDialog retention={data} onClose={close} />}
+          >
             Change limits…
-          </Button>
+          </DialogButton>
         )
       }
     >
@@ -53,7 +56,6 @@ export function RetentionPolicy({ className }: { className: string }) {
         <div className="flex flex-col gap-3">
           <Problems retention={data} />
           <Facts facts={policyFacts(data)} />
-          {isOpen && <PolicyDialog retention={data} onClose={() => setOpen(false)} />}
         </div>
       )}
     </Section>

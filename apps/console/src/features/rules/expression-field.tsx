@@ -6,13 +6,17 @@ import { problemOf } from "@/live/problem";
 import { useTRPCClient } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { TextArea } from "@/ui/field";
+import type { FormState } from "@/ui/forms/use-form";
 import { Status } from "@/ui/status";
+import type { RuleDraft } from "./rule-draft";
 
 const typingPauseMs = 300;
 /** Characters that are shown on either side of an error. */
 const context = 60;
 
-export function ExpressionField({ value, onChange }: { value: string; onChange: (text: string) => void }) {
+export function ExpressionField({ form }: { form: FormState<RuleDraft> }) {
+  const field = form.field("expression", { required: true });
+  const value = form.values.expression;
   const [settled, setSettled] = useState(value);
   useEffect(() => {
     const timer = setTimeout(() => setSettled(value), typingPauseMs);
@@ -35,11 +39,9 @@ export function ExpressionField({ value, onChange }: { value: string; onChange: 
         placeholder='operation == "transfer" && input.amount > 5000'
         spellCheck={false}
         autoCapitalize="off"
-        required
-        value={value}
-        onChange={({ target }) => onChange(target.value)}
+        {...field}
         hint="A condition in CEL, the Common Expression Language."
-        error={failure ? problemOf(failure).sentence : message}
+        error={failure ? problemOf(failure).sentence : (message ?? field.error)}
       />
       <div aria-live="polite" className="flex min-h-5 flex-col items-start gap-1 text-xs">
         {error && <Place text={settled} error={error} />}

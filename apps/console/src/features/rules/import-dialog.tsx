@@ -2,12 +2,13 @@
 /** Imports an exported file of rules: first as a dry run, whose result is the preview. */
 import { parseJsonFile } from "@redoubt/shared";
 import { useMutation } from "@tanstack/react-query";
-import { useState } from "react";
+import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import { type Fact, Facts } from "@/ui/facts";
 import { CheckField, TextField } from "@/ui/field";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
-import { FormDialog } from "../shell/form-dialog";
 import { useRulesRefresh } from "./rule-parts";
 
 /** Slightly less than the administration API accepts in one call. */
@@ -24,12 +25,13 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
   const trpc = useTRPC();
   const preview = useMutation(trpc.rules.import.mutationOptions());
   const apply = useMutation(trpc.rules.import.mutationOptions(useRulesRefresh(onClose)));
-  const [problem, setProblem] = useState<string>();
-  const [prune, setPrune] = useState(false);
+  const form = useForm({ file: "", prune: false });
+  const { prune } = form.values;
+  const setProblem = (message: string) => form.setError("file", { message });
   const order = preview.variables;
   async function choose(chosen: File | undefined) {
-    for (const mutation of [preview, apply]) mutation.reset();
-    setProblem(undefined);
+    preview.reset();
+    form.clearErrors();
     if (!chosen) return;
     try {
       // The manager validates the content.
@@ -50,11 +52,12 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
       title="Import rules"
       description="Rules are created or updated by name. Nothing changes until you confirm the preview."
       action="Import"
-      isReady={preview.isSuccess}
-      sending={preview.error ? preview : apply}
+      form={form}
+      isWaiting={preview.isPending}
+      disabledReason={!preview.isSuccess && "Choose a valid file first."}
       onSend={() =>
         order &&
-        apply.mutate(
+        apply.mutateAsync(
           { ...order, dryRun: false, previewId: preview.data?.previewId },
           { onError: () => preview.mutate(order) },
         )
@@ -67,14 +70,14 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
         type="file"
         accept=".json,application/json"
         className="[&_input]:py-1 [&_input]:file:mr-3 [&_input]:file:font-medium"
-        error={problem}
+        error={preview.error ? problemOf(preview.error).sentence : form.formState.errors.file?.message}
         onChange={({ target }) => void choose(target.files?.[0])}
       />
       <CheckField
         label="Remove the rules that the file does not have"
         checked={prune}
         onChange={({ target }) => {
-          setPrune(target.checked);
+          form.setValue("prune", target.checked);
           if (order) preview.mutate({ ...order, prune: target.checked });
         }}
       />

@@ -2,13 +2,14 @@
 /** One rule: its definition, hits, backtest and history, and the buttons that change its mode. */
 import { useMutation } from "@tanstack/react-query";
 import Link from "next/link";
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Button, buttonClasses } from "@/ui/button";
 import { type Fact, Facts } from "@/ui/facts";
+import { useDialog } from "@/ui/forms/dialog-host";
 import { CommandLine, Hash } from "@/ui/hash";
 import { NameLink, ParentLink } from "@/ui/link";
 import { Empty, PageHeader, Section } from "@/ui/page";
@@ -80,28 +81,30 @@ const factsOf = (rule: Rule): Fact[] => [
 ];
 
 function Actions({ rule }: { rule: Rule }) {
-  const [order, setOrder] = useState<RuleOrder | null>(null);
+  const open = useDialog();
+  const ask = (order: RuleOrder) => open((close) => <RuleOrderDialog rule={rule} order={order} onClose={close} />);
   const { name, mode, action, backtest, isExpired } = rule;
   return (
     <>
-      <Button look="danger" onClick={() => setOrder("remove")}>
+      <Button look="danger" onClick={() => ask("remove")}>
         Remove…
       </Button>
       <Link href={`${ruleHref(name)}&edit`} className={buttonClasses("secondary", "md")}>
         Edit
       </Link>
-      {mode !== "off" && <Button onClick={() => setOrder("off")}>Switch off…</Button>}
-      {mode !== "shadow" && <Button onClick={() => setOrder("shadow")}>Only count…</Button>}
+      {mode !== "off" && <Button onClick={() => ask("off")}>Switch off…</Button>}
+      {mode !== "shadow" && <Button onClick={() => ask("shadow")}>Only count…</Button>}
       {mode !== "enforce" && (
         <Button
           look="primary"
-          disabled={isExpired || (backtest === null && action !== "count")}
-          onClick={() => setOrder("enforce")}
+          disabledReason={
+            isExpired ? "The rule has expired." : backtest === null && action !== "count" && "Run a backtest first."
+          }
+          onClick={() => ask("enforce")}
         >
           Enforce…
         </Button>
       )}
-      {order !== null && <RuleOrderDialog rule={rule} order={order} onClose={() => setOrder(null)} />}
     </>
   );
 }

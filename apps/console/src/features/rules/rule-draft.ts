@@ -1,6 +1,6 @@
-/** A rule as the editor's fields hold it. */
+/** A rule as the editor's fields hold it. They are named like the parts of the input that they fill. */
 import { durationText } from "@redoubt/shared";
-import { msOf, secondsOf } from "@/ui/forms/duration-field";
+import { msOf, secondsOf } from "@/ui/forms/fields";
 import type { Rule } from "./rule-parts";
 
 export interface RuleDraft {
@@ -8,13 +8,13 @@ export interface RuleDraft {
   readonly description: string;
   readonly expression: string;
   readonly action: Rule["action"];
-  readonly hold: string;
+  readonly holdSeconds: string;
   /** Empty: no rate. */
   readonly limit: string;
-  readonly period: string;
+  readonly seconds: string;
   readonly per: NonNullable<Rule["rate"]>["per"];
   /** `never`, or a duration from now. Empty: as before. */
-  readonly expiry: string;
+  readonly expiresAt: string;
   readonly reason: string;
 }
 
@@ -23,22 +23,24 @@ export const draftOf = (rule: Rule | undefined): RuleDraft => ({
   description: rule?.description ?? "",
   expression: rule?.expression ?? "",
   action: rule?.action ?? "reject",
-  hold: durationText((rule?.holdSeconds ?? 3_600) * 1_000),
+  holdSeconds: durationText((rule?.holdSeconds ?? 3_600) * 1_000),
   limit: String(rule?.rate?.limit ?? ""),
-  period: durationText((rule?.rate?.seconds ?? 60) * 1_000),
+  seconds: durationText((rule?.rate?.seconds ?? 60) * 1_000),
   per: rule?.rate?.per ?? "client",
-  expiry: rule?.expiresAt ? "" : "never",
+  expiresAt: rule?.expiresAt ? "" : "never",
   reason: "",
 });
 
-export const predicateOf = ({ expression, limit, period, per }: RuleDraft): Pick<Rule, "expression" | "rate"> => ({
+export const predicateOf = ({ expression, limit, seconds, per }: RuleDraft): Pick<Rule, "expression" | "rate"> => ({
   expression,
-  rate: limit.trim() === "" ? null : { limit: Number(limit), seconds: secondsOf(period), per },
+  rate: limit.trim() === "" ? null : { limit: Number(limit), seconds: secondsOf(seconds), per },
 });
 
-function expiryOf({ expiry }: RuleDraft, rule: Rule | undefined): string | null {
-  if (expiry === "never") return null;
-  return expiry === "" ? (rule?.expiresAt ?? null) : new Date(Date.now() + msOf(expiry)).toISOString();
+function expiryOf({ expiresAt }: RuleDraft, rule: Rule | undefined): string | null {
+  if (expiresAt.trim() === "never") return null;
+  return expiresAt.trim() === ""
+    ? (rule?.expiresAt ?? null)
+    : (new Date(Date.now() + msOf(expiresAt)).toJSON() ?? expiresAt);
 }
 
 /** @param rule the revision that is edited */
@@ -48,7 +50,7 @@ export const saveOrderOf = (draft: RuleDraft, rule: Rule | undefined) => ({
     name: draft.name.trim(),
     description: draft.description.trim(),
     action: draft.action,
-    holdSeconds: draft.action === "hold" ? secondsOf(draft.hold) : rule?.holdSeconds,
+    holdSeconds: draft.action === "hold" ? secondsOf(draft.holdSeconds) : rule?.holdSeconds,
     mode: rule?.mode,
     expiresAt: expiryOf(draft, rule),
   },

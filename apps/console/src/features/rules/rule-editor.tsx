@@ -3,17 +3,17 @@
 import { useMutation } from "@tanstack/react-query";
 import Link from "next/link";
 import { useRouter } from "next/navigation";
-import { type ChangeEvent, type FormEvent, useState } from "react";
-import { problemOf } from "@/live/problem";
+import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
-import { Banner } from "@/ui/banner";
-import { Button, buttonClasses } from "@/ui/button";
+import { buttonClasses } from "@/ui/button";
 import { SelectField, TextField } from "@/ui/field";
-import { DurationField } from "@/ui/forms/duration-field";
+import { DurationField } from "@/ui/forms/fields";
+import { Form, FormError, SideButton, SubmitButton } from "@/ui/forms/form";
+import { type FormState, useForm } from "@/ui/forms/use-form";
 import { ParentLink } from "@/ui/link";
 import { PageHeader, Section } from "@/ui/page";
 import { BacktestResult } from "../backtest/backtest-result";
-import { useDraft } from "../shell/use-draft";
+import { useFormDraft } from "../shell/use-draft";
 import { ExpressionField, ExpressionReference } from "./expression-field";
 import { draftOf, predicateOf, type RuleDraft, saveOrderOf } from "./rule-draft";
 import { type Rule, ruleHref, useRulesRefresh } from "./rule-parts";
@@ -32,7 +32,9 @@ const scopes = [
 export function RuleEditor({ rule: current }: { rule: Rule | undefined }) {
   // The revision that was opened: saving fails if somebody else has changed the rule since.
   const [rule] = useState(current);
-  const [draft, setDraft, forget] = useDraft(rule ? `rule ${rule.name} ${rule.revision}` : "new rule", draftOf(rule));
+  const form = useForm(draftOf(rule));
+  const forget = useFormDraft(form, rule ? `rule ${rule.name} ${rule.revision}` : "new rule");
+  const draft = form.values;
   const [trpc, router, refresh] = [useTRPC(), useRouter(), useRulesRefresh().onSettled];
   const save = useMutation(
     trpc.rules.save.mutationOptions({
@@ -43,14 +45,11 @@ export function RuleEditor({ rule: current }: { rule: Rule | undefined }) {
       },
     }),
   );
-  const backtest = useMutation(trpc.rules.backtest.mutationOptions({ onMutate: () => save.reset() }));
-  const failure = save.error ?? backtest.error;
+  const backtest = useMutation(trpc.rules.backtest.mutationOptions());
+
   const { name: _name, ...tested } = backtest.variables ?? {};
   const isTested = JSON.stringify(tested) === JSON.stringify(predicateOf(draft));
-  function submit(event: FormEvent) {
-    event.preventDefault();
-    save.mutate(saveOrderOf(draft, rule));
-  }
+
   return (
     <>
       <PageHeader
@@ -63,9 +62,13 @@ export function RuleEditor({ rule: current }: { rule: Rule | undefined }) {
         }
       />
       <div className="grid gap-x-10 gap-y-6 lg:grid-cols-[minmax(0,44rem)_minmax(0,22rem)]">
-        <form onSubmit={submit} className="flex min-w-0 flex-col gap-4">
-          <Fields draft={draft} onChange={(change) => setDraft({ ...draft, ...change })} rule={rule} />
-          {failure && <Banner tone="bad" title={problemOf(failure).sentence.replace(/(^|; )rule\./g, "$1")} urgent />}
+        <Form
+          form={form}
+          onSend={(values) => save.mutateAsync(saveOrderOf(values, rule))}
+          className="flex min-w-0 flex-col gap-4"
+        >
+          <Fields form={form} rule={rule} />
+          <FormError />
           <div className="flex flex-wrap gap-2">
             <Link
               href={rule ? ruleHref(rule.name) : "/rules"}
@@ -74,22 +77,20 @@ export function RuleEditor({ rule: current }: { rule: Rule | undefined }) {
             >
               Cancel
             </Link>
-            <Button
-              disabled={backtest.isPending || draft.expression.trim() === ""}
-              onClick={() => backtest.mutate({ ...predicateOf(draft), name: rule?.name })}
+            <SideButton
+              disabledReason={draft.expression.trim() === "" && "Enter an expression first."}
+              onSend={() => backtest.mutateAsync({ ...predicateOf(draft), name: rule?.name })}
             >
               Run backtest
-            </Button>
-            <Button look="primary" type="submit" disabled={save.isPending}>
-              Save rule
-            </Button>
+            </SideButton>
+            <SubmitButton>Save rule</SubmitButton>
           </div>
           {backtest.data && isTested && (
             <Section title="Backtest" id="backtest">
               <BacktestResult backtestId={backtest.data.backtestId} />
             </Section>
           )}
-        </form>
+        </Form>
         <Section title="What an expression can use" id="reference">
           <ExpressionReference />
         </Section>
@@ -98,17 +99,8 @@ export function RuleEditor({ rule: current }: { rule: Rule | undefined }) {
   );
 }
 
-interface FieldsProps {
-  draft: RuleDraft;
-  onChange: (change: Partial<RuleDraft>) => void;
-  rule: Rule | undefined;
-}
-
-function Fields({ draft, onChange, rule }: FieldsProps) {
-  const bind = (field: keyof RuleDraft) => ({
-    value: draft[field],
-    onChange: ({ target }: ChangeEvent<HTMLInputElement | HTMLSelectElement>) => onChange({ [field]: target.value }),
-  });
+function Fields({ form, rule }: { form: FormState<RuleDraft>; rule: Rule | undefined }) {
+  const { values: draft, field: bind } = form;
   const hasRate = draft.limit.trim() !== "";
   const kept = rule?.expiresAt ? `Empty: at ${rule.expiresAt.slice(0, 16).replace("T", " ")} UTC.` : undefined;
   return (
@@ -116,15 +108,14 @@ function Fields({ draft, onChange, rule }: FieldsProps) {
       <div className="grid gap-4 sm:grid-cols-[1fr_2fr]">
         <TextField
           label="Name"
-          {...bind("name")}
+          {...bind("name", { required: true })}
           disabled={rule !== undefined}
           placeholder="large-transfers"
           autoComplete="off"
-          required
         />
         <TextField label="Description" {...bind("description")} maxLength={500} autoComplete="off" />
       </div>
-      <ExpressionField value={draft.expression} onChange={(expression) => onChange({ expression })} />
+      <ExpressionField form={form} />
       <div className="grid gap-4 sm:grid-cols-3">
         <TextField
           label="Only beyond (requests)"
@@ -133,13 +124,7 @@ function Fields({ draft, onChange, rule }: FieldsProps) {
           {...bind("limit")}
           hint="Empty: every request matches."
         />
-        <DurationField
-          label="Within"
-          hint="Such as 10s or 5m."
-          value={draft.period}
-          onChange={(period) => onChange({ period })}
-          disabled={!hasRate}
-        />
+        <DurationField label="Within" hint="Such as 10s or 5m." form={form} name="seconds" disabled={!hasRate} />
         <SelectField label="Counted for" options={scopes} {...bind("per")} disabled={!hasRate} />
         <SelectField
           label="Action"
@@ -150,18 +135,11 @@ function Fields({ draft, onChange, rule }: FieldsProps) {
         <DurationField
           label="Hold for"
           hint="Such as 30m, at most 12h."
-          value={draft.hold}
-          onChange={(hold) => onChange({ hold })}
+          form={form}
+          name="holdSeconds"
           disabled={draft.action !== "hold"}
         />
-        <DurationField
-          label="Expires after"
-          endless="never"
-          required={false}
-          hint={kept}
-          value={draft.expiry}
-          onChange={(expiry) => onChange({ expiry })}
-        />
+        <DurationField label="Expires after" endless="never" isOptional hint={kept} form={form} name="expiresAt" />
       </div>
       <TextField
         label="Reason"

@@ -1,11 +1,10 @@
 "use client";
 /** Confirms a change of a rule's mode, or its removal. */
 import { useMutation } from "@tanstack/react-query";
-import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
 import { Banner } from "@/ui/banner";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { CommandLine } from "@/ui/hash";
-import { ReasonDialog } from "../shell/reason-dialog";
 import { type Rule, useRulesRefresh } from "./rule-parts";
 
 export type RuleOrder = Rule["mode"] | "remove";
@@ -22,18 +21,17 @@ export function RuleOrderDialog({ rule, order, onClose }: { rule: Rule; order: R
   const options = useRulesRefresh(onClose);
   const setMode = useMutation(trpc.rules.setMode.mutationOptions(options));
   const remove = useMutation(trpc.rules.remove.mutationOptions(options));
-  const [{ name, summary, backtest, revision }] = useState(rule);
-  function send(reason: string) {
-    if (order === "remove") remove.mutate({ name, revision, reason });
-    else setMode.mutate({ name, revision, mode: order, reason });
-  }
+  const { name, summary, backtest, revision } = rule;
+  const send = (reason: string) =>
+    order === "remove"
+      ? remove.mutateAsync({ name, revision, reason })
+      : setMode.mutateAsync({ name, revision, mode: order, reason });
   return (
     <ReasonDialog
       title={`${actions[order]} ${name}`}
       description={order === "enforce" ? `${summary}, from now on.` : effects[order]}
       action={actions[order]}
       look={order === "remove" ? "danger" : "primary"}
-      sending={order === "remove" ? remove : setMode}
       onSend={send}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt rule ${order} ${name}`} />}

@@ -2,20 +2,20 @@
 /** The Rules page. Its address selects the rules and signatures, one rule (`?rule=NAME`) or the editor (`?edit`). */
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import Link from "next/link";
-import { useSearchParams } from "next/navigation";
-import { useState } from "react";
+import { useQueryState } from "nuqs";
 import { beatMs } from "@/live/freshness";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
+import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Button, buttonClasses } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { CommandLine } from "@/ui/hash";
 import { NameLink } from "@/ui/link";
 import { Empty, PageHeader } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Ago, Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
-import { inert } from "@/text/inert";
 import { TwoPersonRule } from "../quarantine/two-person-rule";
 import { usePermission } from "../shell/use-permission";
 import { SignaturesPanel } from "../signatures/signatures-panel";
@@ -28,10 +28,10 @@ import { Expression, type Rule, RuleMode, ruleHref } from "./rule-parts";
 export function RulesPanel() {
   const mayManage = usePermission("rule.manage");
   const { data, error } = useQuery({ ...useTRPC().rules.list.queryOptions(), refetchInterval: beatMs });
-  const parameters = useSearchParams();
-  const name = parameters.get("rule");
+  const [name] = useQueryState("rule");
+  const [edit] = useQueryState("edit");
   const rule = data?.rules.find((each) => each.name === name);
-  if (mayManage && parameters.has("edit") && (name === null || rule)) return <RuleEditor key={name} rule={rule} />;
+  if (mayManage && edit !== null && (name === null || rule)) return <RuleEditor key={name} rule={rule} />;
   const notices = data && (
     <>
       {error !== null && (
@@ -78,7 +78,7 @@ export function RulesPanel() {
 function ListActions({ mayManage }: { mayManage: boolean }) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
-  const [isImporting, setImporting] = useState(false);
+
   const download = useMutation({
     async mutationFn() {
       const file = await queryClient.fetchQuery({ ...trpc.rules.export.queryOptions(), staleTime: 0 });
@@ -95,13 +95,12 @@ function ListActions({ mayManage }: { mayManage: boolean }) {
       <Button onClick={() => download.mutate()}>Export</Button>
       {mayManage && (
         <>
-          <Button onClick={() => setImporting(true)}>Import…</Button>
+          <DialogButton dialog={(close) => <ImportDialog onClose={close} />}>Import…</DialogButton>
           <Link href="/rules?edit" className={buttonClasses("primary", "md")}>
             New rule
           </Link>
         </>
       )}
-      {isImporting && <ImportDialog onClose={() => setImporting(false)} />}
     </>
   );
 }

@@ -1,13 +1,14 @@
 "use client";
 /** The cluster settings, and the servers that do not use them yet. */
+import { settingText } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
+import { useDialog } from "@/ui/forms/dialog-host";
 import { PageHeader } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -18,7 +19,14 @@ import { type Setting, SettingDialog } from "./setting-dialog";
 export function SettingsPanel() {
   const { data, error } = useQuery({ ...useTRPC().config.show.queryOptions(), refetchInterval: beatMs });
   const mayChange = usePermission("config.manage");
-  const [edited, setEdited] = useState<Setting | undefined>();
+  const open = useDialog();
+  const edit = (edited: Setting) =>
+    open((close) => (
+      <SettingDialog
+        settings={data?.settings.filter(({ name }) => name === edited.name || name === edited.partner) ?? []}
+        onClose={close}
+      />
+    ));
   return (
     <>
       <PageHeader
@@ -34,16 +42,10 @@ export function SettingsPanel() {
             <Head titles={["Setting", "Value", "Last change", mayChange && { unseen: "Change" }]} />
             <tbody>
               {data.settings.map((setting) => (
-                <SettingRow key={setting.name} setting={setting} onChange={mayChange ? setEdited : undefined} />
+                <SettingRow key={setting.name} setting={setting} onChange={mayChange ? edit : undefined} />
               ))}
             </tbody>
           </Table>
-          {edited && (
-            <SettingDialog
-              settings={data.settings.filter(({ name }) => name === edited.name || name === edited.partner)}
-              onClose={() => setEdited(undefined)}
-            />
-          )}
         </div>
       )}
     </>
@@ -79,7 +81,7 @@ function SettingRow({ setting, onChange }: { setting: Setting; onChange: ((setti
           <span className="text-ink-soft">Default: {setting.default}</span>
         ) : (
           <span className="whitespace-pre-line break-all font-mono">
-            {values.map((value) => inert(value)).join("\n")}
+            {values.map((value) => inert(settingText(name, value))).join("\n")}
           </span>
         )}
       </Cell>

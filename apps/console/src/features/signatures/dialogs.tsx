@@ -1,17 +1,16 @@
 "use client";
 import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { useState } from "react";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { SelectField } from "@/ui/field";
+import { ReasonField } from "@/ui/forms/fields";
+import { FormDialog, ReasonDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
 import { BacktestResult } from "../backtest/backtest-result";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonDialog } from "../shell/reason-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
 import { modes, type Pausable, pausables, type Signature } from "./words";
 
 interface Props {
@@ -59,7 +58,8 @@ export function BacktestDialog({ signature: { signatureId }, onClose }: Props) {
 
 export function ModeDialog({ signature, onClose }: Props) {
   const { signatureId, mayEnforce } = signature;
-  const [mode, setMode] = useState(signature.mode);
+  const form = useForm({ mode: signature.mode, reason: "" });
+  const { mode } = form.values;
   const change = useMutation(
     useTRPC().signatures.setMode.mutationOptions({ onSuccess: onClose, onSettled: useRefresh() }),
   );
@@ -67,27 +67,22 @@ export function ModeDialog({ signature, onClose }: Props) {
     .filter(([value]) => mayEnforce || value !== "enforce")
     .map(([value, { title }]) => ({ value, label: title }));
   return (
-    <ReasonDialog
+    <FormDialog
       title={`Change the mode of ${signatureId}`}
       description={
         mayEnforce ? signature.reason : "Shadow runs have not confirmed this signature, so it cannot be enforced."
       }
       action="Change mode"
-      isReady={mode !== signature.mode}
-      sending={change}
-      onSend={(reason) => change.mutate({ signatureId, mode, reason })}
+      disabledReason={mode === signature.mode && "Choose another mode."}
+      form={form}
+      onSend={(values) => change.mutateAsync({ signatureId, ...values })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt signature mode ${signatureId} ${mode}`} />}
     >
-      <SelectField
-        label="Mode"
-        value={mode}
-        options={options}
-        hint={modes[mode].effect}
-        onChange={(event) => setMode(event.target.value as Signature["mode"])}
-      />
+      <SelectField label="Mode" options={options} hint={modes[mode].effect} {...form.field("mode")} />
       {mode === "enforce" && mode !== signature.mode && <Backtest signatureId={signatureId} />}
-    </ReasonDialog>
+      <ReasonField form={form} />
+    </FormDialog>
   );
 }
 
@@ -101,8 +96,7 @@ export function RemoveDialog({ signature: { signatureId }, onClose }: Props) {
       description="Matching requests are executed and tested as usual. Blocks stay, and a new attack can add the signature again."
       action="Remove"
       look="danger"
-      sending={remove}
-      onSend={(reason) => remove.mutate({ signatureId, reason })}
+      onSend={(reason) => remove.mutateAsync({ signatureId, reason })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt signature remove ${signatureId}`} />}
     />
@@ -110,7 +104,6 @@ export function RemoveDialog({ signature: { signatureId }, onClose }: Props) {
 }
 
 export function PauseDialog({ what, paused, onClose }: { what: Pausable; paused: boolean; onClose: () => void }) {
-  const reason = useReason();
   const change = useMutation(
     useTRPC().signatures.pause.mutationOptions({
       onSuccess: ({ isApplied }) => isApplied && onClose(),
@@ -119,21 +112,19 @@ export function PauseDialog({ what, paused, onClose }: { what: Pausable; paused:
   );
   const verb = paused ? "Pause" : "Resume";
   return (
-    <FormDialog
+    <ReasonDialog
       title={`${verb} ${pausables[what].name}`}
       description={paused ? pausables[what].paused : pausables[what].resumed}
       action={verb}
-      sending={change}
-      onSend={() => reason.isGiven() && change.mutate({ what, paused, reason: reason.text })}
+      onSend={(reason) => change.mutateAsync({ what, paused, reason })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt quarantine ${verb.toLowerCase()} ${what}`} />}
     >
-      <ReasonField reason={reason} />
       {change.data?.isApplied === false && (
         <Banner tone="warn" title="Saved, but the traffic regulator has not confirmed it" urgent>
           It applies once the regulator answers.
         </Banner>
       )}
-    </FormDialog>
+    </ReasonDialog>
   );
 }

@@ -1,13 +1,13 @@
 "use client";
 /** The part of the page Rules with what the regulator has learned. */
 import { useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
-import { useCallback, useState } from "react";
+import { useQueryState } from "nuqs";
 import { useTRPC } from "@/live/trpc";
 import { formatCount, formatDuration } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { urlText } from "@/ui/forms/url-state";
 import { Hash } from "@/ui/hash";
 import { NameLink } from "@/ui/link";
 import { Empty, Section } from "@/ui/page";
@@ -19,7 +19,7 @@ import { Unavailable } from "@/ui/unavailable";
 import { usePermission } from "../shell/use-permission";
 import { PauseDialog } from "./dialogs";
 import { SignaturesTable } from "./signatures-table";
-import { type Overview, type Pausable, pausables } from "./words";
+import { type Overview, pausables } from "./words";
 
 /** No event reports hits or the progress of learning. */
 const pollMs = 4_000;
@@ -30,13 +30,17 @@ const searchedFrom = 5;
 export function SignaturesPanel() {
   const { data, error } = useQuery({ ...useTRPC().signatures.overview.queryOptions(), refetchInterval: pollMs });
   const mayPause = usePermission("defence.pause");
-  const [switching, setSwitching] = useState<{ what: Pausable; paused: boolean } | null>(null);
+
   const switches = (["learning", "blocking"] as const).map((what) => {
     const isPaused = data?.paused.some((pause) => pause.what === what) ?? false;
     return (
-      <Button key={what} size="sm" onClick={() => setSwitching({ what, paused: !isPaused })}>
+      <DialogButton
+        key={what}
+        size="sm"
+        dialog={(close) => <PauseDialog what={what} paused={!isPaused} onClose={close} />}
+      >
         {isPaused ? "Resume" : "Pause"} {pausables[what].name}…
-      </Button>
+      </DialogButton>
     );
   });
   return (
@@ -48,16 +52,12 @@ export function SignaturesPanel() {
         {mayPause && data !== undefined && <div className="flex flex-wrap gap-2">{switches}</div>}
       </div>
       {data === undefined ? <Unavailable error={error} what="the signatures" /> : <Lists data={data} />}
-      {switching !== null && <PauseDialog {...switching} onClose={() => setSwitching(null)} />}
     </Section>
   );
 }
 
 function Lists({ data }: { data: Overview }) {
-  const text = useSearchParams().get("text") ?? "";
-  const search = useCallback((next: string) => {
-    window.history.replaceState(null, "", `/rules${next === "" ? "" : `?text=${encodeURIComponent(next)}`}`);
-  }, []);
+  const [text, search] = useQueryState("text", urlText());
   const shown = data.signatures
     .filter(({ signatureId, operation, summary, requestId, mode }) =>
       [signatureId, operation, summary, requestId, mode].join(" ").toLowerCase().includes(text.toLowerCase()),

@@ -1,8 +1,8 @@
 "use client";
-import { useState } from "react";
 import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
+import { useDialog } from "@/ui/forms/dialog-host";
 import { Hash } from "@/ui/hash";
 import { NameLink } from "@/ui/link";
 import { Status } from "@/ui/status";
@@ -19,41 +19,39 @@ const note = "block font-normal text-ink-faint text-xs";
 export function SignaturesTable({ signatures }: { signatures: readonly Signature[] }) {
   const mayBacktest = usePermission("backtest.run");
   const mayManage = usePermission("signature.manage");
-  const [open, setOpen] = useState<{ verb: Verb; signature: Signature } | null>(null);
-  const OpenDialog = open && dialogs[open.verb];
+  const open = useDialog();
+  const ask = (Dialog: (typeof dialogs)[Verb], signature: Signature) =>
+    open((close) => <Dialog signature={signature} onClose={close} />);
   const verbsOf = ({ kind }: Signature): Verb[] => [
     ...(mayBacktest ? (["Backtest"] as const) : []),
     ...(mayManage && kind === "learned" ? (["Mode"] as const) : []),
     ...(mayManage ? (["Remove"] as const) : []),
   ];
   return (
-    <>
-      <Table label="Signatures" stacks>
-        <Head titles={["Operation", "Matches", "Mode", { figures: "Hits" }, "Origin", { unseen: "Actions" }]} />
-        <tbody>
-          {signatures.map((signature) => (
-            <Row key={signature.signatureId} className="align-top hover:bg-hover/60">
-              <SignatureCells signature={signature} />
-              <Cell>
-                <span className="flex flex-wrap justify-end gap-1.5">
-                  {verbsOf(signature).map((verb) => (
-                    <Button
-                      key={verb}
-                      size="sm"
-                      aria-label={`${verb} ${signature.signatureId}`}
-                      onClick={() => setOpen({ verb, signature })}
-                    >
-                      {verb}
-                    </Button>
-                  ))}
-                </span>
-              </Cell>
-            </Row>
-          ))}
-        </tbody>
-      </Table>
-      {open && OpenDialog && <OpenDialog signature={open.signature} onClose={() => setOpen(null)} />}
-    </>
+    <Table label="Signatures" stacks>
+      <Head titles={["Operation", "Matches", "Mode", { figures: "Hits" }, "Origin", { unseen: "Actions" }]} />
+      <tbody>
+        {signatures.map((signature) => (
+          <Row key={signature.signatureId} className="align-top hover:bg-hover/60">
+            <SignatureCells signature={signature} />
+            <Cell>
+              <span className="flex flex-wrap justify-end gap-1.5">
+                {verbsOf(signature).map((verb) => (
+                  <Button
+                    key={verb}
+                    size="sm"
+                    aria-label={`${verb} ${signature.signatureId}`}
+                    onClick={() => ask(dialogs[verb], signature)}
+                  >
+                    {verb}
+                  </Button>
+                ))}
+              </span>
+            </Cell>
+          </Row>
+        ))}
+      </tbody>
+    </Table>
   );
 }
 

@@ -1,8 +1,8 @@
 "use client";
 import { shellWord } from "@redoubt/shared";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
-import { type ReactNode, useCallback, useEffect } from "react";
+import { useQueryStates } from "nuqs";
+import { type ReactNode, useEffect } from "react";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
@@ -18,7 +18,7 @@ import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { C1Grid } from "./c1-grid";
 import { answering, copiesOf, isWrong, replicaNames } from "./divergence";
-import { historyInput, pageOf, readPlace } from "./place";
+import { historyInput, type Place, pageOf, placeOf, placeParsers } from "./place";
 import { addressOfObject, addressOfServer } from "./search";
 import { VersionDetail } from "./version-detail";
 import { VersionLine } from "./version-line";
@@ -26,16 +26,20 @@ import { keyOf } from "./version-tones";
 
 export function ObjectPanel({ object }: { object: string }) {
   const trpc = useTRPC();
-  const place = readPlace(new URLSearchParams(useSearchParams().toString()));
-  const { data, error, dataUpdatedAt } = useQuery({
+  const [place, setPlace] = useQueryStates(placeParsers);
+  const { data, error, dataUpdatedAt, isPlaceholderData } = useQuery({
     ...trpc.state.show.queryOptions(historyInput(object, place.before)),
     refetchInterval: beatMs,
     placeholderData: keepPreviousData,
   });
-  const page = data === undefined ? "" : pageOf(place, data.versions);
+  const page = data === undefined || isPlaceholderData ? "" : pageOf(place, data);
   useEffect(() => {
-    if (page !== "") window.history.replaceState(null, "", withQuery({ before: page }));
-  }, [page]);
+    if (page !== "") void setPlace({ before: page });
+  }, [page, setPlace]);
+  // Until the page with the linked version has arrived, no other version may pass for it.
+  const isSought =
+    page !== "" ||
+    (isPlaceholderData && !data?.versions.some((each) => keyOf(each) === place.version) && place.version !== "");
   return (
     <>
       <PageHeader
@@ -48,7 +52,7 @@ export function ObjectPanel({ object }: { object: string }) {
           </span>
         }
       />
-      {data === undefined ? (
+      {data === undefined || isSought ? (
         <Unavailable error={error} what="the object">
           Names have the form type/key, such as account/1. <AccentLink href="/state">See all objects</AccentLink>
         </Unavailable>
@@ -64,15 +68,9 @@ export function ObjectPanel({ object }: { object: string }) {
   );
 }
 
-function withQuery(part: Record<string, string>): string {
-  const query = new URLSearchParams(window.location.search);
-  for (const [name, value] of Object.entries(part)) query.set(name, value);
-  return `${window.location.pathname}?${query}`;
-}
-
 interface HistoryProps {
   history: StateHistory;
-  place: ReturnType<typeof readPlace>;
+  place: Place;
 }
 
 function OlderVersions({ history: { isCut, keptFrom, droppedBefore } }: Pick<HistoryProps, "history">) {
@@ -93,9 +91,11 @@ function OlderVersions({ history: { isCut, keptFrom, droppedBefore } }: Pick<His
 
 function History({ history, place }: HistoryProps) {
   const { object, versions, older, placement, isCut, droppedBefore } = history;
-  const select = useCallback((version: string) => {
-    window.history.replaceState(null, "", withQuery({ version }));
-  }, []);
+  const [, setPlace] = useQueryStates(placeParsers);
+  const select = (key: string) => {
+    const version = versions.find((each) => keyOf(each) === key);
+    void setPlace(version ? placeOf(version) : { version: key, slot: "" });
+  };
   const names = replicaNames(versions, placement?.members);
   const answered = answering(versions);
   const copies = (version: (typeof versions)[number]) => copiesOf(version, names, answered);
@@ -119,6 +119,11 @@ function History({ history, place }: HistoryProps) {
     <div className="flex flex-col gap-6">
       <Figures history={history} names={names} />
       <OlderVersions history={history} />
+      {place.version !== "" && keyOf(chosen) !== place.version && (
+        <Banner tone="warn" title={`Version ${place.version.split(".")[0]} was not found`}>
+          Version {formatCount(chosen.number)} is shown instead.
+        </Banner>
+      )}
       {wrong.length > 0 && (
         <Banner tone="bad" title={`Copies of ${plural(wrong.length, "version")} differ between replicas`}>
           The value that t+1 replicas agree on is served. The next scrub repairs the copy marked below.

@@ -1,7 +1,6 @@
 "use client";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useRouter } from "next/navigation";
-import { type FormEvent, useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
@@ -9,6 +8,8 @@ import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { TextField } from "@/ui/field";
+import { Form } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { Hash } from "@/ui/hash";
 import { PlainLink } from "@/ui/link";
 import { Empty } from "@/ui/page";
@@ -22,7 +23,7 @@ import { versionTones } from "./version-tones";
 
 export interface ListProps {
   search: Search;
-  onChange: (search: Search) => void;
+  onChange: (search: Partial<Search>) => void;
 }
 
 export function ObjectsList({ search, onChange }: ListProps) {
@@ -37,7 +38,7 @@ export function ObjectsList({ search, onChange }: ListProps) {
   const more = last !== undefined && data?.length === input.limit;
   return (
     <>
-      <Find key={search.prefix} search={search} onChange={onChange} />
+      <Find search={search} onChange={onChange} />
       {data === undefined ? (
         <Unavailable error={error} what="the objects" />
       ) : data.length === 0 ? (
@@ -60,28 +61,31 @@ export function ObjectsList({ search, onChange }: ListProps) {
 /** A full name opens the object; a prefix filters the list. */
 function Find({ search, onChange }: ListProps) {
   const router = useRouter();
-  const [typed, setTyped] = useState(search.prefix);
-  const wanted = typed.trim();
-  function submit(event: FormEvent) {
-    event.preventDefault();
-    onChange({ ...search, prefix: wanted, after: "" });
-  }
+  const form = useForm({ prefix: search.prefix }, { follows: true });
+  const wanted = form.values.prefix.trim();
   return (
-    <form onSubmit={submit} className="mb-4 flex flex-wrap items-end gap-2">
+    <Form
+      form={form}
+      onSend={() => void onChange({ prefix: wanted, after: "" })}
+      className="mb-4 flex flex-wrap items-end gap-2"
+    >
       <TextField
         label="Object name or prefix"
         className="w-full sm:w-80"
-        value={typed}
         placeholder="account/1"
         spellCheck={false}
         autoComplete="off"
-        onChange={(event) => setTyped(event.target.value)}
+        {...form.field("prefix")}
       />
       <Button type="submit">Find</Button>
-      <Button look="ghost" disabled={!isObjectName(wanted)} onClick={() => router.push(addressOfObject(wanted))}>
+      <Button
+        look="ghost"
+        disabledReason={!isObjectName(wanted) && "Enter a whole name, such as account/1."}
+        onClick={() => router.push(addressOfObject(wanted))}
+      >
         Open
       </Button>
-    </form>
+    </Form>
   );
 }
 

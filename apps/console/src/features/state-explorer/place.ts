@@ -1,35 +1,42 @@
 /** Resolves a URL to a page of an object's history and to one of its versions. Pure. */
+import type { inferParserType } from "nuqs/server";
+import { urlMatch } from "../../ui/forms/url-state.ts";
 import { keyOf, type VersionName } from "./version-tones.ts";
 
 const pageSize = 30;
+/** For a version whose link has no slot. */
+const pagesSearched = 10;
 
-export interface Place {
+interface Page {
+  readonly versions: readonly VersionName[];
+  readonly older: string | null;
+}
+
+export const placeParsers = {
   /** A cursor from an earlier response; empty for the newest page. */
-  before: string;
+  before: urlMatch(/^\d{1,16}\.\d{1,16}$/),
   /** The key of the selected version (`keyOf`); empty for the newest verified one. */
-  version: string;
+  version: urlMatch(/^\d{1,16}\.\d{1,16}(\.[0-9a-f]{8})?$/),
   /** The slot that decided that version; empty if the link omits it. */
-  slot: string;
-}
+  slot: urlMatch(/^\d{1,16}$/),
+};
+export type Place = inferParserType<typeof placeParsers>;
 
-export function readPlace(query: URLSearchParams): Place {
-  const formed = (name: string, form: RegExp) => {
-    const text = query.get(name) ?? "";
-    return form.test(text) ? text : "";
-  };
-  const two = /^\d{1,16}\.\d{1,16}$/;
-  const key = /^\d{1,16}\.\d{1,16}(\.[0-9a-f]{8})?$/;
-  return { before: formed("before", two), version: formed("version", key), slot: formed("slot", /^\d{1,16}$/) };
-}
+/** The slot that invalidated a version verified no version of that object, so no page starts there. */
+export const placeOf = (version: VersionName & { slot?: number | null | undefined }) => ({
+  version: keyOf(version),
+  slot: version.status === "invalid" ? "" : String(version.slot ?? ""),
+});
 
 export function historyInput(object: string, before: string) {
   return { object, limit: pageSize, ...(before === "" ? {} : { before }) };
 }
 
-/** The cursor of the page with a version that is not on the newest page; empty if it is shown or cannot be found. */
-export function pageOf(place: Place, shown: readonly VersionName[]): string {
-  const { before, version, slot } = place;
-  if (before !== "" || version === "" || slot === "" || shown.some((each) => keyOf(each) === version)) return "";
+/** The cursor of the next page on which to look for the selected version; empty if it is shown, or cannot be older. */
+export function pageOf({ version, slot }: Place, { versions, older }: Page): string {
+  if (version === "" || older === null || versions.some((each) => keyOf(each) === version)) return "";
   const [number = 0] = version.split(".").map(Number);
-  return `${slot}.${number + 1}`;
+  const [olderSlot = 0, olderNumber = 0] = older.split(".").map(Number);
+  if (slot === "") return number < olderNumber && olderNumber - number <= pagesSearched * pageSize ? older : "";
+  return (Number(slot) - olderSlot || number - olderNumber) < 0 ? `${slot}.${number + 1}` : "";
 }

@@ -1,5 +1,6 @@
+import { createLoader } from "nuqs/server";
 import { describe, expect, it } from "vitest";
-import { pageOf, readPlace } from "./place.ts";
+import { pageOf, placeParsers } from "./place.ts";
 import {
   addressOf,
   addressOfObject,
@@ -7,13 +8,14 @@ import {
   commandOf,
   fromLocalField,
   lastMinutesOf,
-  noSearch,
-  readSearch,
+  searchParsers,
   toLocalField,
   versionsInput,
 } from "./search.ts";
 
-const read = (address: string) => readSearch(new URL(address, "http://console").searchParams);
+const read = (address: string) => createLoader(searchParsers)(new URL(address, "http://console"));
+const readPlace = createLoader(placeParsers);
+const noSearch = read("/state");
 const request = "ab".repeat(32);
 
 describe("a search in the URL", () => {
@@ -30,9 +32,8 @@ describe("a search in the URL", () => {
     expect(addressOf(noSearch)).toBe("/state");
   });
 
-  it("drops invalid and inapplicable values", () => {
+  it("drops invalid values", () => {
     expect(read("/state?show=all&request=zz&from=yesterday&before=%27--")).toEqual(noSearch);
-    expect(addressOf({ ...noSearch, show: "versions", prefix: "account/" })).toBe("/state?show=versions");
   });
 
   it("leads to requests, and to one version of an object whatever its name", () => {
@@ -60,9 +61,13 @@ describe("a search in the URL", () => {
     const place = readPlace(
       new URL(addressOfObject("a/1", { number: 7, epoch: 2, slot: 90 }), "http://c").searchParams,
     );
-    expect(pageOf(place, [{ number: 60, epoch: 2 }])).toBe("90.8");
-    expect(pageOf(place, [{ number: 7, epoch: 2 }])).toBe("");
-    expect(pageOf(readPlace(new URLSearchParams("version=7.2&slot=x")), [])).toBe("");
+    const newest = { versions: [{ number: 60, epoch: 2 }], older: "300.60" };
+    expect(pageOf(place, newest)).toBe("90.8");
+    expect(pageOf(place, { versions: [{ number: 7, epoch: 2 }], older: "90.7" })).toBe("");
+    expect(pageOf(readPlace("?version=7.2&slot=x"), newest), "without a slot, page by page").toBe("300.60");
+    expect(pageOf(place, { versions: [{ number: 6, epoch: 2 }], older: "80.6" }), "a missing one ends the search").toBe(
+      "",
+    );
   });
 
   it("queries only the given filters, and gives the equivalent command", () => {

@@ -1,21 +1,16 @@
 "use client";
 import Link from "next/link";
-import { useSearchParams } from "next/navigation";
-import { useCallback } from "react";
+import { useQueryStates } from "nuqs";
 import { Button, buttonClasses } from "@/ui/button";
 import { classes } from "@/ui/classes";
 import { CommandLine } from "@/ui/hash";
 import { PageHeader } from "@/ui/page";
 import { ObjectsList } from "./objects-list";
-import { addressOf, commandOf, lastMinutesOf, noSearch, readSearch, type Search } from "./search";
+import { addressOf, commandOf, lastMinutesOf, type Search, searchParsers } from "./search";
 import { VersionsList } from "./versions-list";
 
 export function StatePanel() {
-  const search = readSearch(new URLSearchParams(useSearchParams().toString()));
-  // Next tracks the URL without reloading the page; the lists fetch their own data.
-  const change = useCallback((next: Search) => {
-    window.history.replaceState(null, "", addressOf(next));
-  }, []);
+  const [search, change] = useQueryStates(searchParsers);
   return (
     <>
       <PageHeader
@@ -30,7 +25,10 @@ export function StatePanel() {
       <Kinds
         search={search}
         onLast={() => change(lastMinutesOf(search, Date.now()))}
-        onClear={() => change({ ...noSearch, show: search.show })}
+        onClear={() => {
+          void change(null);
+          void change({ show: search.show });
+        }}
       />
       {search.show === "objects" ? (
         <ObjectsList search={search} onChange={change} />
@@ -58,7 +56,7 @@ interface KindsProps {
 
 function Kinds({ search, onLast, onClear }: KindsProps) {
   const { show } = search;
-  const isFiltered = addressOf(search) !== addressOf({ ...noSearch, show });
+  const isFiltered = addressOf(search) !== addressOf({ show });
   return (
     <div className="mb-4 flex flex-wrap items-end justify-between gap-x-4 gap-y-2 border-line border-b">
       <nav aria-label="What to find" className="flex gap-5">
@@ -67,7 +65,7 @@ function Kinds({ search, onLast, onClear }: KindsProps) {
             key={kind.show}
             // Writes and reads share the same filters.
             href={addressOf({
-              ...(kind.show === "objects" || show === "objects" ? noSearch : search),
+              ...(kind.show === "objects" || show === "objects" ? {} : search),
               show: kind.show,
             })}
             aria-current={kind.show === show ? "page" : undefined}

@@ -3,29 +3,34 @@
 import { hasSecretValue } from "@redoubt/shared";
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
-import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { ObjectValue, StateVersion } from "@/live/types";
 import { plural } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
+import { ErrorText } from "@/ui/error-text";
+import { useDialog } from "@/ui/forms/dialog-host";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { ScrollBox } from "@/ui/scroll-box";
 import { Status } from "@/ui/status";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
 
 export function VersionValue({ object, version: { number, c1 } }: { object: string; version: StateVersion }) {
   const mayRead = usePermission("payload.read");
   const mayUnmask = usePermission("payload.unmask");
-  const reason = useReason();
-  const [asking, setAsking] = useState<"masked" | "unmasked" | null>(null);
   const [value, setValue] = useState<ObjectValue>();
-  const onSuccess = (shown: ObjectValue) => {
-    setValue(shown);
-    setAsking(null);
-  };
-  const read = useMutation(useTRPC().state.value.mutationOptions({ gcTime: 0, onSuccess }));
+  const read = useMutation(useTRPC().state.value.mutationOptions({ gcTime: 0, onSuccess: setValue }));
+  const open = useDialog();
+  const ask = (unmask: boolean) =>
+    open((close) => (
+      <ReasonDialog
+        title={unmask ? "Show confidential fields" : "Show the value"}
+        description="The audit log records that you read this value, and why."
+        action={unmask ? "Unmask" : "Show value"}
+        onSend={(reason) => read.mutateAsync({ object, number, c1, unmask, reason }).then(close)}
+        onClose={close}
+      />
+    ));
   if (hasSecretValue(object)) return <p className="text-ink-faint">The value of a credential is never shown.</p>;
   if (!mayUnmask) return <p className="text-ink-faint">Values require the reviewer, approver or admin role.</p>;
   return (
@@ -34,7 +39,7 @@ export function VersionValue({ object, version: { number, c1 } }: { object: stri
         <Button
           size="sm"
           disabled={read.isPending}
-          onClick={() => (mayRead ? read.mutate({ object, number, c1 }) : setAsking("masked"))}
+          onClick={() => (mayRead ? read.mutate({ object, number, c1 }) : ask(false))}
         >
           Show value
         </Button>
@@ -42,29 +47,11 @@ export function VersionValue({ object, version: { number, c1 } }: { object: stri
         <Value value={value} />
       )}
       {value !== undefined && value.maskedFields.length > 0 && (
-        <Button size="sm" onClick={() => setAsking("unmasked")}>
+        <Button size="sm" onClick={() => ask(true)}>
           Unmask…
         </Button>
       )}
-      {read.isError && asking === null && (
-        <p role="alert" className="text-bad text-xs">
-          {problemOf(read.error).sentence}
-        </p>
-      )}
-      {asking !== null && (
-        <FormDialog
-          title={asking === "masked" ? "Show the value" : "Show confidential fields"}
-          description="The audit log records that you read this value, and why."
-          action={asking === "masked" ? "Show value" : "Unmask"}
-          sending={read}
-          onSend={() =>
-            reason.isGiven() && read.mutate({ object, number, c1, unmask: asking === "unmasked", reason: reason.text })
-          }
-          onClose={() => setAsking(null)}
-        >
-          <ReasonField reason={reason} />
-        </FormDialog>
-      )}
+      {read.variables?.reason === undefined && <ErrorText error={read.error} />}
     </div>
   );
 }

@@ -101,7 +101,7 @@ function Filters({ search, onChange }: ListProps) {
   const servers = [...new Set([...running, ...(search.server === "" ? [] : [search.server])])].sort((one, other) =>
     one.localeCompare(other, "en", { numeric: true }),
   );
-  const filter = (part: Partial<typeof search>) => onChange({ ...search, ...part, before: "" });
+  const filter = (part: Partial<typeof search>) => onChange({ ...part, before: "" });
   const time = (label: string, name: "from" | "to") => (
     <TextField
       label={label}

@@ -1,13 +1,13 @@
 "use client";
 import { shellWord } from "@redoubt/shared";
 import { useMutation } from "@tanstack/react-query";
-import { useState } from "react";
 import { useBackgroundRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { SelectField, TextField } from "@/ui/field";
-import { DurationField, durationWord, secondsOf } from "@/ui/forms/duration-field";
+import { DurationField, durationWord, secondsOf } from "@/ui/forms/fields";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
-import { FormDialog } from "../shell/form-dialog";
 import { SecretDialog } from "../shell/secret-dialog";
 
 const roles = [
@@ -26,10 +26,9 @@ const useOptions = (onSuccess?: () => void) => useBackgroundRefresh(useTRPC().to
 
 export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
   const create = useMutation(useTRPC().tokens.create.mutationOptions(useOptions()));
-  const [typed, setTyped] = useState("");
-  const [role, setRole] = useState<(typeof roles)[number]>(roles[0]);
-  const [lifetime, setLifetime] = useState("90d");
-  const name = typed.trim();
+  const form = useForm({ name: "", role: "viewer", lifetimeSeconds: "90d" });
+  const [name, lifetime] = [form.values.name.trim(), form.values.lifetimeSeconds.trim()];
+  const role = roles.find(({ value }) => value === form.values.role) ?? roles[0];
   if (create.data)
     return (
       <SecretDialog title={`Token ${create.data.name}`} kind="token" secret={create.data.token} onClose={onClose}>
@@ -44,9 +43,13 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
       title="Create an API token"
       description="Changes made with the token appear in the audit log under its name."
       action="Create token"
-      sending={create}
+      form={form}
       onSend={() =>
-        create.mutate({ name, role: role.value, lifetimeSeconds: lifetime === "never" ? null : secondsOf(lifetime) })
+        create.mutateAsync({
+          name,
+          role: role.value,
+          lifetimeSeconds: lifetime === "never" ? null : secondsOf(lifetime),
+        })
       }
       onClose={onClose}
       after={
@@ -55,32 +58,9 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
         />
       }
     >
-      {(problems) => (
-        <>
-          <TextField
-            label="Name"
-            value={typed}
-            onChange={({ target }) => setTyped(target.value)}
-            error={problems.name}
-            autoComplete="off"
-            required
-          />
-          <SelectField
-            label="Role"
-            options={roles}
-            hint={role.hint}
-            value={role.value}
-            onChange={({ target }) => setRole(roles[target.selectedIndex] ?? roles[0])}
-          />
-          <DurationField
-            label="Expires after"
-            endless="never"
-            value={lifetime}
-            onChange={setLifetime}
-            error={problems.lifetimeSeconds}
-          />
-        </>
-      )}
+      <TextField label="Name" autoComplete="off" {...form.field("name", { required: true })} />
+      <SelectField label="Role" options={roles} hint={role.hint} {...form.field("role")} />
+      <DurationField label="Expires after" endless="never" form={form} name="lifetimeSeconds" />
     </FormDialog>
   );
 }
@@ -93,8 +73,8 @@ export function RevokeTokenDialog({ name, onClose }: { name: string; onClose: ()
       description="The token is rejected from now on, and its open connections are closed."
       action="Revoke token"
       look="danger"
-      sending={revoke}
-      onSend={() => revoke.mutate({ name })}
+      form={useForm({})}
+      onSend={() => revoke.mutateAsync({ name })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt token revoke ${name}`} />}
     >

@@ -1,17 +1,15 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { ApiToken } from "@/live/types";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Empty, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Ago } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
-import { useAction } from "../shell/use-action";
 import { usePermission } from "../shell/use-permission";
 import { CreateTokenDialog, RevokeTokenDialog } from "./token-dialogs";
 
@@ -20,17 +18,16 @@ const tones = { active: "good", expired: "warn", revoked: "idle" } as const;
 export function Tokens() {
   const mayManage = usePermission("token.manage");
   const { data, error } = useQuery({ ...useTRPC().tokens.list.queryOptions(), refetchInterval: beatMs });
-  const [isCreating, setCreating] = useAction("token");
-  const [revoking, setRevoking] = useState<string | null>(null);
+
   return (
     <Section
       id="tokens"
       title="API tokens"
       aside={
         mayManage && (
-          <Button size="sm" onClick={() => setCreating(true)}>
+          <DialogButton size="sm" action="token" dialog={(close) => <CreateTokenDialog onClose={close} />}>
             Create token…
-          </Button>
+          </DialogButton>
         )
       }
     >
@@ -39,17 +36,10 @@ export function Tokens() {
       ) : data.length === 0 ? (
         <Empty title="No API tokens">A token lets a script or a monitor use the administration API with a role.</Empty>
       ) : (
-        <TokensTable tokens={data} onRevoke={mayManage ? setRevoking : undefined} />
+        <TokensTable tokens={data} mayRevoke={mayManage} />
       )}
-      {isCreating && <CreateTokenDialog onClose={() => setCreating(false)} />}
-      {revoking !== null && <RevokeTokenDialog name={revoking} onClose={() => setRevoking(null)} />}
     </Section>
   );
-}
-
-interface TokensTableProps {
-  tokens: readonly ApiToken[];
-  onRevoke: ((name: string) => void) | undefined;
 }
 
 /** With the year, because tokens can live that long. */
@@ -59,7 +49,7 @@ const Day = ({ iso }: { iso: string }) => (
   </time>
 );
 
-function TokensTable({ tokens, onRevoke }: TokensTableProps) {
+function TokensTable({ tokens, mayRevoke }: { tokens: readonly ApiToken[]; mayRevoke: boolean }) {
   const activeFirst = tokens.toSorted(
     (one, other) => Number(other.state === "active") - Number(one.state === "active"),
   );
@@ -83,10 +73,15 @@ function TokensTable({ tokens, onRevoke }: TokensTableProps) {
             </Cell>
             <Cell data-label="Created by">{inert(createdBy)}</Cell>
             <Cell className="text-right">
-              {onRevoke && state === "active" && (
-                <Button size="sm" look="danger" aria-label={`Revoke ${name}`} onClick={() => onRevoke(name)}>
+              {mayRevoke && state === "active" && (
+                <DialogButton
+                  size="sm"
+                  look="danger"
+                  aria-label={`Revoke ${name}`}
+                  dialog={(close) => <RevokeTokenDialog name={name} onClose={close} />}
+                >
                   Revoke…
-                </Button>
+                </DialogButton>
               )}
             </Cell>
           </Row>

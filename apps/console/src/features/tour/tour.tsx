@@ -2,6 +2,7 @@
 /** The tour of the example bank, at the top of the Overview. */
 import { useMutation } from "@tanstack/react-query";
 import { Check, LoaderCircle, X } from "lucide-react";
+import { useQueryState } from "nuqs";
 import { useEffect, useId } from "react";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
@@ -9,7 +10,6 @@ import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { classes } from "@/ui/classes";
 import { ErrorText } from "@/ui/error-text";
-import { useAction } from "../shell/use-action";
 import { type Step, useSteps } from "./use-steps";
 import { type TourState, useTour } from "./use-tour";
 
@@ -17,12 +17,12 @@ export function Tour() {
   const trpc = useTRPC();
   const state = useTour();
   const { mutate, error } = useMutation(trpc.tour.hide.mutationOptions(useRefresh(trpc.tour.pathKey())));
-  const [isAsked, setAsked] = useAction("tour");
+  const [action, setAction] = useQueryState("action");
   useEffect(() => {
-    if (!isAsked || state === undefined) return;
-    setAsked(false);
+    if (action !== "tour" || state === undefined) return;
+    void setAction(null);
     if (state.isHidden) mutate({ isHidden: false });
-  }, [isAsked, setAsked, state, mutate]);
+  }, [action, setAction, state, mutate]);
   if (state === undefined || state.isHidden) return null;
   return (
     <section aria-label="Tour" className="mb-3 overflow-hidden rounded-md border border-accent/40 bg-surface">

@@ -1,4 +1,5 @@
 /** Moments and periods in a URL. Pure. */
+import { createParser } from "nuqs/server";
 import type { Period } from "./lines.ts";
 
 /** In milliseconds since 1970; 0 if there is none. */
@@ -7,7 +8,11 @@ export const readMoment = (text: unknown): number =>
 
 export const writeMoment = (atMs: number): string => new Date(atMs).toISOString().replace(".000Z", "Z");
 
-export function readPeriod(read: (name: string) => unknown): Period | null {
-  const [from, to] = [Math.floor(readMoment(read("from")) / 1_000), Math.ceil(readMoment(read("to")) / 1_000)];
+const urlMoment = createParser({ parse: readMoment, serialize: writeMoment }).withDefault(0);
+export const urlPeriod = { from: urlMoment, to: urlMoment };
+
+/** From milliseconds to whole seconds; null unless it has both ends. */
+export function periodOf(moments: { from: number; to: number }): Period | null {
+  const [from, to] = [Math.floor(moments.from / 1_000), Math.ceil(moments.to / 1_000)];
   return from > 0 && to > from ? { from, to } : null;
 }

@@ -6,7 +6,7 @@ import "uplot/dist/uPlot.min.css";
 import { colourOf, drawGaps, drawMarks } from "./drawing";
 import { aloneIn, type ChartProps, chartHeight, type Line, lineLook, snapped } from "./lines";
 import { tooltip } from "./tooltip";
-import { setZoom } from "./zoom";
+import { useSetZoom } from "./zoom";
 
 const daySeconds = 86_400;
 const dragMin = 6;
@@ -20,6 +20,7 @@ export default memo(function Plot(props: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot>(null);
   const latest = useRef(props);
+  const setZoom = useSetZoom();
   useEffect(() => {
     const element = box.current;
     if (element === null) return undefined;
@@ -30,8 +31,8 @@ export default memo(function Plot(props: ChartProps) {
     }
     latest.current = props;
     if (plot.current) plot.current.setData(dataOf(props));
-    else plot.current = new UPlot(optionsOf(latest, element.clientWidth), dataOf(props), element);
-  }, [props]);
+    else plot.current = new UPlot(optionsOf(latest, element.clientWidth, setZoom), dataOf(props), element);
+  }, [props, setZoom]);
   useEffect(() => {
     const element = box.current;
     if (element === null) return undefined;
@@ -57,7 +58,11 @@ const dataOf = ({ from, step, count, lines }: ChartProps): UPlot.AlignedData => 
   ...lines.map(({ values }) => [...values]),
 ];
 
-function optionsOf(props: { readonly current: ChartProps }, width: number): UPlot.Options {
+function optionsOf(
+  props: { readonly current: ChartProps },
+  width: number,
+  setZoom: ReturnType<typeof useSetZoom>,
+): UPlot.Options {
   const { lines, scale } = props.current;
   const span = () => props.current.count * props.current.step;
   const grid = { stroke: () => colourOf("line"), width: 1 };

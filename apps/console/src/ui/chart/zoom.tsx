@@ -1,25 +1,25 @@
 "use client";
 /** The period that a page's charts are zoomed to. It is kept in the URL, so Back undoes a zoom. */
 import { X } from "lucide-react";
-import { useSearchParams } from "next/navigation";
-import { useMemo } from "react";
+import { useQueryStates } from "nuqs";
+import { createSerializer } from "nuqs/server";
+import { useCallback, useMemo } from "react";
 import { AccentLink } from "../link";
 import { Time } from "../time";
 import type { Period } from "./lines";
-import { readPeriod, writeMoment } from "./period";
+import { periodOf, urlPeriod } from "./period";
 
 export function useZoom(): Period | null {
-  const parameters = useSearchParams();
-  return useMemo(() => readPeriod((name) => parameters.get(name)), [parameters]);
+  const [moments] = useQueryStates(urlPeriod);
+  return useMemo(() => periodOf(moments), [moments]);
 }
 
-export function setZoom(period: Period | null): void {
-  const address = new URL(window.location.href);
-  for (const name of ["from", "to"] as const) {
-    if (period === null) address.searchParams.delete(name);
-    else address.searchParams.set(name, writeMoment(period[name] * 1_000));
-  }
-  window.history.pushState(null, "", address);
+export function useSetZoom(): (period: Period | null) => void {
+  const [, setMoments] = useQueryStates(urlPeriod, { history: "push" });
+  return useCallback(
+    (period) => void setMoments(period && { from: period.from * 1_000, to: period.to * 1_000 }),
+    [setMoments],
+  );
 }
 
 interface PeriodChipProps {
@@ -43,17 +43,17 @@ export function PeriodChip({ fromMs, toMs, clearTitle, onClear }: PeriodChipProp
 }
 
 export function ZoomBar() {
-  const zoom = useZoom();
+  const [zoom, setZoom] = [useZoom(), useSetZoom()];
   if (zoom === null)
     return (
       <span className="self-center text-ink-faint text-xs pointer-coarse:hidden">Drag across a chart to zoom.</span>
     );
   const [fromMs, toMs] = [zoom.from * 1_000, zoom.to * 1_000];
-  const query = new URLSearchParams({ from: writeMoment(fromMs), to: writeMoment(toMs) });
+  const requests = createSerializer(urlPeriod)("/requests", { from: fromMs, to: toMs });
   return (
     <span className="flex flex-wrap items-center gap-x-3 text-xs">
       <PeriodChip fromMs={fromMs} toMs={toMs} clearTitle="Reset zoom" onClear={() => setZoom(null)} />
-      <AccentLink href={`/requests?${query}`} prefetch={false}>
+      <AccentLink href={requests} prefetch={false}>
         View the requests of this time
       </AccentLink>
     </span>

@@ -15,14 +15,16 @@ export const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((
 
 type QuantityProps<Values extends FieldValues> = FieldOf<Values> &
   Omit<TextFieldProps, "form" | "name"> & {
-    /** The text that stands for no limit, if that is allowed. It may be empty. */
+    /** The word that stands for no limit, if that is allowed. */
     readonly endless?: string;
+    readonly isOptional?: boolean;
   };
 
 function QuantityField<Values extends FieldValues>({
   form,
   name,
   endless,
+  isOptional,
   kind,
   examples,
   parse,
@@ -30,7 +32,9 @@ function QuantityField<Values extends FieldValues>({
 }: QuantityProps<Values> & { kind: string; examples: string; parse: (text: string) => number | undefined }) {
   const choices = `${examples}${endless ? `, or ${endless}` : ""}`;
   const check = (text: string) =>
-    text.trim() === endless || parse(text) !== undefined ? undefined : `expected a ${kind} such as ${choices}`;
+    field.disabled || [endless, isOptional && ""].includes(text.trim()) || parse(text) !== undefined
+      ? undefined
+      : `expected a ${kind} such as ${choices}`;
   return (
     <TextField
       hint={`Such as ${choices}.`}

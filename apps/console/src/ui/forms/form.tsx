@@ -17,11 +17,21 @@ export interface Sending<Values extends FieldValues> {
   readonly disabledReason?: string | false | undefined;
 }
 
+/** For a form that acts on a preview. `obstacle` is what a loaded preview has against it. */
+export const afterPreview = (
+  { isFetching, isPending, isError }: { isFetching: boolean; isPending: boolean; isError: boolean },
+  obstacle?: string | false,
+) => ({
+  isWaiting: isPending || (isFetching && !obstacle),
+  disabledReason: isError ? "The preview could not be loaded." : obstacle,
+});
+
 const Status = createContext({
   isBusy: false,
   isQueued: false,
   disabledReason: undefined as string | undefined,
   error: undefined as string | undefined,
+  send: (_work: () => unknown) => {},
 });
 
 /** The field for the error at `path`: "roles.0" belongs to "roles", and "filter.from" to "from" if nothing is closer. */
@@ -54,17 +64,20 @@ export function Form<Values extends FieldValues>({
   const element = useRef<HTMLFormElement>(null);
   const isSending = useRef(false);
   const [isQueued, setQueued] = useState(false);
-  const submit = form.handleSubmit(async (values) => {
-    if (isSending.current || (disabledReason && !isWaiting)) return;
-    if (isWaiting) return setQueued(true);
+  async function attempt(work: () => unknown) {
+    if (isSending.current) return;
     isSending.current = true;
     try {
-      await onSend(values);
+      await work();
     } catch (error) {
       showError(form, element.current, error);
     } finally {
       isSending.current = false;
     }
+  }
+  const submit = form.handleSubmit(async (values) => {
+    if (isWaiting) setQueued(true);
+    else if (!disabledReason) await attempt(() => onSend(values));
   });
   useEffect(() => {
     if (!isQueued || isWaiting) return;
@@ -77,6 +90,10 @@ export function Form<Values extends FieldValues>({
     isQueued,
     disabledReason: (!isWaiting && disabledReason) || undefined,
     error: errors.root?.message,
+    send(work: () => unknown) {
+      form.clearErrors();
+      void attempt(work);
+    },
   };
   return (
     <Status value={status}>
@@ -115,6 +132,12 @@ export function FormStatus() {
       </p>
     )
   );
+}
+
+/** Sends the values elsewhere, such as to a test, and shows the errors as the submit button does. */
+export function SideButton({ onSend, ...button }: ButtonProps & { onSend: () => unknown }) {
+  const { send } = use(Status);
+  return <Button {...button} onClick={() => send(onSend)} />;
 }
 
 export function SubmitButton(button: ButtonProps) {

@@ -36,8 +36,12 @@ export type FormState<Values extends FieldValues> = UseFormReturn<Values> & {
   readonly field: (name: Path<Values>, rules?: Rules) => ReturnType<typeof bind>;
 };
 
-export function useForm<Values extends FieldValues>(initial: Values): FormState<Values> {
-  const form = useLibraryForm<Values>({ defaultValues: initial as DefaultValues<Values> });
+/** With `follows`, the form starts again whenever `initial` changes, as a saved value does. */
+export function useForm<Values extends FieldValues>(initial: Values, { follows = false } = {}): FormState<Values> {
+  const form = useLibraryForm<Values>({
+    defaultValues: initial as DefaultValues<Values>,
+    values: follows ? initial : undefined,
+  });
   return { ...form, values: form.watch(), field: (name, rules) => bind(form, name, rules) };
 }
 

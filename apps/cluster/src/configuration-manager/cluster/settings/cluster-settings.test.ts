@@ -4,12 +4,12 @@ import { type ClusterFile, readClusterFile, writeClusterFile } from "../../../ru
 import type { SettingValues } from "../../../runtime/configuration/setting-changes.ts";
 import type { PlacedServer } from "../../membership/orders.ts";
 import { MemoryFile } from "../../storage/memory.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 import { ClusterSettings, restoreSettings } from "./cluster-settings.ts";
 import { Rollout, type RolloutParts } from "./rollout.ts";
 import { supersededFlags } from "./superseded.ts";
-import { currentValue, CLUSTER_SETTINGS } from "./table.ts";
+import { CLUSTER_SETTINGS, currentValue } from "./table.ts";
 import { withValues } from "./values.ts";
-import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 
 const scratch = useScratch();
 const first = (): ClusterFile => ({
@@ -77,7 +77,7 @@ test.each<[SettingValues, string, string]>([
   [{ "admin-name": ["admin.example"] }, "admin-address", "expected too"],
   [{ "tls-cert": ["/a.crt"] }, "tls-key", "given together"],
   [{ "open-metrics": ["yes"] }, "open-metrics", "true or false"],
-  [{ rejuvenationMs: ["5"] }, "rejuvenationMs", "at least 600000"],
+  [{ rejuvenationMs: ["5"] }, "rejuvenationMs", "at least 10m"],
   [{ replicaMemoryMiB: ["4"] }, "replicaMemoryMiB", "from 8 to 2048"],
   [{ metadataRetentionMs: ["soon"] }, "metadataRetentionMs", "a whole number"],
 ])("%j is refused with field and cause", (values, field, cause) => {

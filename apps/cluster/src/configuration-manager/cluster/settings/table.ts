@@ -147,7 +147,7 @@ export const CLUSTER_SETTINGS: readonly Setting[] = [
   },
   {
     name: "rejuvenationMs",
-    description: "The period, in milliseconds, in which every process is replaced; 0 for never.",
+    description: "The period in which every process is replaced; 0 for never.",
     kind: "number",
     fallback: "a day",
     option: ["settings", "rejuvenationMs"],
@@ -155,7 +155,7 @@ export const CLUSTER_SETTINGS: readonly Setting[] = [
   },
   {
     name: "metadataRetentionMs",
-    description: "How long, in milliseconds, the masters keep the metadata of every version; 0 for ever.",
+    description: "How long the masters keep the metadata of every version; 0 for ever.",
     kind: "number",
     fallback: "30 days",
     option: ["settings", "metadataRetentionMs"],

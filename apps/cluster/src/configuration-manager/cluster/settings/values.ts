@@ -1,16 +1,16 @@
 /** Converts between settings' values, the options of `redoubt up` and the cluster's configuration. Reads no file. */
-import { settingValue } from "@redoubt/shared";
+import { durationText, settingValue } from "@redoubt/shared";
 import { UsageError } from "../../../runtime/command-errors.ts";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
-import { checkBudgets } from "../../../runtime/configuration/memory-budgets.ts";
 import type { ListenerOptions } from "../../../runtime/configuration/listener-file.ts";
 import { LOCAL } from "../../../runtime/configuration/listener-settings.ts";
+import { checkBudgets } from "../../../runtime/configuration/memory-budgets.ts";
 import type { RemoteOptions } from "../../../runtime/configuration/remote-file.ts";
 import type { SettingValues } from "../../../runtime/configuration/setting-changes.ts";
 import { AdministrationError } from "../../api/actor.ts";
 import { listenerOf, NONE } from "./listener-options.ts";
 import { remoteOf } from "./remote-options.ts";
-import { currentValue, CLUSTER_SETTINGS, type Setting, settingNamed } from "./table.ts";
+import { CLUSTER_SETTINGS, currentValue, type Setting, settingNamed } from "./table.ts";
 
 /** Masters' clocks may differ by this much, so slot times are no more accurate than this. */
 const METADATA_RETENTION_MS_MIN = 60_000;
@@ -30,10 +30,12 @@ export function checkPeriods({ metadataRetentionMs, rejuvenationMs }: Partial<Re
   const isShort = (ms: string | undefined, least: number): boolean => Number(ms) > 0 && Number(ms) < least;
   if (isShort(metadataRetentionMs, METADATA_RETENTION_MS_MIN))
     throw new UsageError(
-      `--setting metadataRetentionMs: 0 (keeps everything) or at least ${METADATA_RETENTION_MS_MIN} expected`,
+      `--setting metadataRetentionMs: 0 (keeps everything) or at least ${durationText(METADATA_RETENTION_MS_MIN)} expected`,
     );
   if (isShort(rejuvenationMs, REJUVENATION_MS_MIN))
-    throw new UsageError(`--setting rejuvenationMs: 0 (never) or at least ${REJUVENATION_MS_MIN} expected`);
+    throw new UsageError(
+      `--setting rejuvenationMs: 0 (never) or at least ${durationText(REJUVENATION_MS_MIN)} expected`,
+    );
 }
 
 /** Throws UsageError naming the flag. */

@@ -1,6 +1,7 @@
 import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
 import type { Metadata } from "next";
-import { objectsInput, readSearch, versionsInput } from "@/features/state-explorer/search";
+import { createLoader } from "nuqs/server";
+import { objectsInput, searchParsers, versionsInput } from "@/features/state-explorer/search";
 import { StatePanel } from "@/features/state-explorer/state-panel";
 import { manager } from "@/server/manager";
 
@@ -8,10 +9,7 @@ export const metadata: Metadata = { title: "State" };
 
 export default async function StatePage({ searchParams }: PageProps<"/state">) {
   const { queryClient, trpc } = await manager();
-  const given = Object.entries(await searchParams).filter(
-    (entry): entry is [string, string] => typeof entry[1] === "string",
-  );
-  const search = readSearch(new URLSearchParams(given));
+  const search = await createLoader(searchParsers)(searchParams);
   const { request: requestId } = search;
   await Promise.all([
     search.show === "objects"
