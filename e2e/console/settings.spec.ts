@@ -1,7 +1,7 @@
 import { open } from "../support/navigation.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
-test("@forms a setting is refused with its cause, then changed and audited", async ({ page, cluster }, info) => {
+test("@slow a setting is refused with its cause, then changed and audited", async ({ page, cluster }, info) => {
   await page.goto("/");
   await open(page, "Cluster", "Settings");
   const dialog = page.getByRole("dialog");

@@ -12,7 +12,23 @@ interface Fixtures {
   pageProblems: string[];
 }
 
+/** A busy machine far away: the CPU is six times slower, and each request takes 500 ms longer. */
+export async function slowDown(page: Page): Promise<void> {
+  const session = await page.context().newCDPSession(page);
+  await session.send("Emulation.setCPUThrottlingRate", { rate: 6 });
+  await session.send("Network.enable");
+  const conditions = { offline: false, latency: 500, downloadThroughput: -1, uploadThroughput: -1 };
+  await session.send("Network.emulateNetworkConditions", conditions);
+}
+
 export const test = base.extend<Fixtures>({
+  page: async ({ page }, use, info) => {
+    if (info.tags.includes("@slow") || process.env.E2E_SLOW === "yes") {
+      info.slow();
+      await slowDown(page);
+    }
+    await use(page);
+  },
   cluster: async ({ browserName: _ }, use) => {
     const started = JSON.parse(process.env.REDOUBT_BROWSER_RUN ?? "");
     await use(Object.assign(new LocalCluster(started), started));

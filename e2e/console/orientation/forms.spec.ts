@@ -3,7 +3,7 @@ import { confirm } from "../../support/confirm.ts";
 import { open } from "../../support/navigation.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
 
-test("a search and an unfinished rule are still there after Back", async ({ page }) => {
+test("@slow a search and an unfinished rule are still there after Back", async ({ page }) => {
   for (const [path, label] of [
     ["/history", "Operation"],
     ["/rules?edit", "Description"],
@@ -17,7 +17,7 @@ test("a search and an unfinished rule are still there after Back", async ({ page
   }
 });
 
-test("a dialog keeps its input through a stray click, Escape, Back and a new login", async ({ page, context }) => {
+test("@slow a dialog keeps its input through a stray click, Escape, Back and a new login", async ({ page, context }) => {
   await openLive(page, "/");
   await open(page, "Alerts");
   await page.getByRole("button", { name: /^Silence/ }).click();
@@ -53,7 +53,7 @@ test("a dialog keeps its input through a stray click, Escape, Back and a new log
   await expect(row).toHaveCount(0);
 });
 
-test("automatic scaling changes only when it is saved", async ({ page }) => {
+test("@slow automatic scaling changes only when it is saved", async ({ page }) => {
   await openLive(page, "/replication");
   const choice = page.getByRole("combobox", { name: "State masters: automatic scaling" });
   const save = page.getByRole("button", { name: /^Save automatic scaling/ });

@@ -1,5 +1,6 @@
 import type { ComponentProps } from "react";
 import { classes } from "./classes";
+import { ExplainingButton } from "./forms/explaining-button";
 
 export type ButtonLook = "primary" | "secondary" | "danger" | "ghost";
 
@@ -37,6 +38,6 @@ export function Button({
   disabledReason,
   ...rest
 }: ButtonProps) {
-  const disabled = disabledReason && { "aria-disabled": true, title: disabledReason, onClick: undefined };
-  return <button type={type} className={buttonClasses(look, size, className)} {...rest} {...disabled} />;
+  const button = { type, className: buttonClasses(look, size, className), ...rest };
+  return <ExplainingButton {...button} disabledReason={disabledReason || undefined} />;
 }
