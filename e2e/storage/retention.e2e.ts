@@ -142,11 +142,11 @@ const shown = check("the console shows why history is kept, and changes a limit"
     await page.getByText("An open incident needs it: Quarantined").waitFor();
     await page.getByRole("table", { name: "Disks" }).getByText("node-1, node-2").waitFor();
     await page.getByRole("button", { name: "Change limits…" }).click();
-    const size = page.getByLabel("Size limit per replica in GiB");
-    await size.fill("0.001");
+    const size = page.getByLabel("Size limit per replica");
+    await size.fill("1MiB");
     await size.press("Enter");
     await page.getByText("expected at least 16 MiB").waitFor();
-    await size.fill("2");
+    await size.fill("2GiB");
     await size.press("Enter");
     await page.getByText("2.0 GiB per replica").waitFor();
     expect((await show()).policy).toMatchObject({ maxAgeMs: WINDOW_MS, maxBytes: 2 ** 31 });

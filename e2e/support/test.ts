@@ -3,7 +3,7 @@
  * the content security policy had to refuse something: nothing of ours needs refusing, so it was somebody's payload.
  */
 import { AxeBuilder } from "@axe-core/playwright";
-import { expect, type Page, test as base } from "@playwright/test";
+import { test as base, expect, type Page } from "@playwright/test";
 import { LocalCluster } from "../harness/local-cluster.ts";
 
 interface Fixtures {

@@ -1,5 +1,5 @@
-import { openLive } from "../../support/log-in.ts";
 import { confirm } from "../../support/confirm.ts";
+import { openLive } from "../../support/log-in.ts";
 import { open } from "../../support/navigation.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
 
@@ -17,7 +17,10 @@ test("@slow a search and an unfinished rule are still there after Back", async (
   }
 });
 
-test("@slow a dialog keeps its input through a stray click, Escape, Back and a new login", async ({ page, context }) => {
+test("@slow a dialog keeps its input through a stray click, Escape, Back and a new login", async ({
+  page,
+  context,
+}) => {
   await openLive(page, "/");
   await open(page, "Alerts");
   await page.getByRole("button", { name: /^Silence/ }).click();

@@ -5,16 +5,16 @@
  */
 import { useMutation } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
-import { useState } from "react";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { ApplicationsStatus, ApplicationVersion } from "@/live/types";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
 import { CheckField, TextField } from "@/ui/field";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { ReasonField } from "@/ui/forms/fields";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
 import { acceptFlag, confirmationOf, type Difference, differenceOf } from "./comparison";
 
@@ -33,7 +33,7 @@ function offerOf({ versions, current, rollback }: ApplicationsStatus): Offer | n
 
 export function Rollback({ status }: { status: ApplicationsStatus }) {
   const mayRollBack = usePermission("application.rollback");
-  const [opened, setOpened] = useState<Offer | null>(null);
+
   const offer = offerOf(status);
   const { rollback } = status;
   if (rollback === null || offer === null)
@@ -42,43 +42,40 @@ export function Rollback({ status }: { status: ApplicationsStatus }) {
   if (!rollback.possible) return <span className="max-w-80 text-ink-soft text-xs">{inert(rollback.sentence)}</span>;
   const isUrgent = status.breakers.some(({ state }) => state === "open");
   return (
-    <>
-      <Button look={isUrgent ? "danger" : "secondary"} onClick={() => setOpened(offer)}>
-        <Undo2 aria-hidden className="size-4" />
-        Roll back to version {rollback.version}
-      </Button>
-      {opened !== null && <RollbackDialog offer={opened} onClose={() => setOpened(null)} />}
-    </>
+    <DialogButton
+      look={isUrgent ? "danger" : "secondary"}
+      dialog={(close) => <RollbackDialog offer={offer} onClose={close} />}
+    >
+      <Undo2 aria-hidden className="size-4" />
+      Roll back to version {rollback.version}
+    </DialogButton>
   );
 }
 
 function RollbackDialog({ offer, onClose }: { offer: Offer; onClose: () => void }) {
   const { from, to, sentence, consents } = offer;
   const needed = [...new Set(consents.map(({ accept }) => accept))];
-  const [accepted, setAccepted] = useState<string[]>([]);
+
   const trpc = useTRPC();
-  const [typed, setTyped] = useState("");
-  const reason = useReason();
-  const [asked, setAsked] = useState(false);
+  const form = useForm({ typed: "", reason: "", accept: [] as string[] });
+  const { typed, accept } = form.values;
   const rollback = useMutation(
     trpc.applications.rollback.mutationOptions(useRefresh(trpc.applications.pathKey(), onClose)),
   );
   const confirmation = confirmationOf(to);
-  const isTyped = typed.trim() === confirmation;
-  const isReady = isTyped && needed.every((each) => accepted.includes(each));
-  const send = () => {
-    setAsked(true);
-    if (reason.isGiven() && isReady) rollback.mutate({ to: to.hash, accept: accepted, reason: reason.text });
-  };
   return (
     <FormDialog
       title={`Roll back to version ${to.version}`}
       description={inert(sentence)}
       action={rollback.isPending ? "Rolling back…" : `Roll back to version ${to.version}`}
       look="danger"
-      isReady={isReady}
-      sending={rollback}
-      onSend={send}
+      disabledReason={
+        needed.some((name) => !accept.includes(name))
+          ? "Accept each change first."
+          : typed.trim() !== confirmation && `Type ${confirmation} first.`
+      }
+      form={form}
+      onSend={({ reason }) => rollback.mutateAsync({ to: to.hash, reason, accept })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt app rollback ${acceptFlag(consents)}--reason "…"`} />}
     >
@@ -90,21 +87,17 @@ function RollbackDialog({ offer, onClose }: { offer: Offer; onClose: () => void 
             key={name}
             label={`I accept this change to ${inert(changes[0]?.where ?? name)}`}
             hint={inert(changes.map(({ message }) => message).join("; "))}
-            checked={accepted.includes(name)}
-            onChange={({ target }) =>
-              setAccepted(target.checked ? [...accepted, name] : accepted.filter((each) => each !== name))
-            }
+            value={name}
+            {...form.register("accept")}
           />
         );
       })}
-      <ReasonField reason={reason} />
+      <ReasonField form={form} />
       <TextField
         label={`Type ${confirmation} to confirm`}
-        value={typed}
         autoComplete="off"
         spellCheck={false}
-        onChange={(event) => setTyped(event.target.value)}
-        error={asked && !isTyped ? `Expected ${confirmation}.` : undefined}
+        {...form.field("typed")}
       />
     </FormDialog>
   );

@@ -34,6 +34,6 @@ test("every command leads to a page, and every action to a dialog", () => {
     if (pathname !== "/account") expect(locate(pathname), href).toBeDefined();
     const name = searchParams.get("action");
     if (name !== null)
-      expect(new RegExp(`(useAction\\(|\\saction=|<SetUpRow\\s+name=)"${name}"`).test(source), href).toBe(true);
+      expect(new RegExp(`(useAction\\(|\\saction(=| !== )|<SetUpRow\\s+name=)"${name}"`).test(source), href).toBe(true);
   }
 });

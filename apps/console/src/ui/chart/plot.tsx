@@ -105,12 +105,12 @@ function optionsOf(
       drawClear: [(plot) => drawGaps(plot, props.current)],
       draw: [(plot) => drawMarks(plot, props.current.marks ?? [])],
     },
-    plugins: [tooltip(props), dragToZoom(props)],
+    plugins: [tooltip(props), dragToZoom(props, setZoom)],
   };
 }
 
 /** All charts of the page show the selection, and the one that was dragged over applies it. */
-function dragToZoom(props: { readonly current: ChartProps }): UPlot.Plugin {
+function dragToZoom(props: { readonly current: ChartProps }, setZoom: ReturnType<typeof useSetZoom>): UPlot.Plugin {
   let pressed: Node | null = null;
   const note = ({ target }: MouseEvent) => {
     pressed = target as Node;

@@ -3,7 +3,10 @@ import { type ComponentProps, useState } from "react";
 import { createPortal } from "react-dom";
 
 /** A disabled button has its reason as a tooltip. A press shows it too, for the keyboard and for touch screens. */
-export function ExplainingButton({ disabledReason, ...button }: ComponentProps<"button"> & { disabledReason?: string }) {
+export function ExplainingButton({
+  disabledReason,
+  ...button
+}: ComponentProps<"button"> & { disabledReason?: string }) {
   const [pressed, setPressed] = useState<{ reason: string; box: DOMRect }>();
   const disabled = disabledReason !== undefined && {
     "aria-disabled": true,
@@ -16,7 +19,8 @@ export function ExplainingButton({ disabledReason, ...button }: ComponentProps<"
   return (
     <>
       <button {...button} {...disabled} />
-      {pressed && pressed.reason === disabledReason &&
+      {pressed &&
+        pressed.reason === disabledReason &&
         createPortal(
           <p
             role="status"

@@ -1,8 +1,8 @@
 /** What every form and filter does, tried on a slow machine. */
 import type { Page } from "@playwright/test";
-import { callUntilAnswered } from "../harness/http.ts";
-import { openLive } from "../support/log-in.ts";
-import { expect, slowDown, test } from "../support/test.ts";
+import { callUntilAnswered } from "../../harness/http.ts";
+import { openLive } from "../../support/log-in.ts";
+import { expect, slowDown, test } from "../../support/test.ts";
 
 /** Holds back the answers of a procedure until the returned function is called. */
 async function holdBack(page: Page, procedure: string): Promise<() => void> {
@@ -22,7 +22,7 @@ for (const [path, label, name] of [
   ["/blocks", "Search", "text"],
   ["/requests", "Client", "client"],
   ["/quarantine", "Client", "client"],
-  ["/audit", "Actor", "actor"],
+  ["/audit", "User", "actor"],
 ] as const)
   test(`@slow the filter of ${path} keeps what is typed with pauses`, async ({ page }) => {
     await openLive(page, path);
@@ -34,7 +34,9 @@ for (const [path, label, name] of [
     await expect(field).toHaveValue("shop-a");
   });
 
-test("@slow a filter that is still being typed survives the choice of another, and Clear empties both", async ({ page }) => {
+test("@slow a filter that is still being typed survives the choice of another, and Clear empties both", async ({
+  page,
+}) => {
   await openLive(page, "/blocks");
   const field = page.getByRole("main").getByRole("textbox", { name: "Search" });
   await field.fill("shop");
@@ -132,7 +134,7 @@ test("@slow an error appears at its field, in the field's unit", async ({ page, 
 test("@slow a + or − that is disabled says why", async ({ page }) => {
   await openLive(page, "/replication");
   const fewer = page.getByRole("button", { name: "State masters: fewer" });
-const more = page.getByRole("button", { name: "State masters: more" });
+  const more = page.getByRole("button", { name: "State masters: more" });
   await expect(fewer).toBeDisabled();
   await expect(fewer).toHaveAccessibleDescription("3 is the minimum.");
   await more.click();
