@@ -1,6 +1,6 @@
 "use client";
 /** A duration, typed as on the command line. Its form cannot be sent while the text is not one. */
-import { durationText, parseDuration } from "@redoubt/shared";
+import { parseDuration } from "@redoubt/shared";
 import { TextField, type TextFieldProps } from "../field";
 
 interface DurationFieldProps extends Omit<TextFieldProps, "value" | "onChange" | "hint"> {
@@ -14,8 +14,6 @@ interface DurationFieldProps extends Omit<TextFieldProps, "value" | "onChange" |
 /** NaN for text that is no duration, which the manager refuses. */
 export const msOf = (text: string): number => parseDuration(text) ?? Number.NaN;
 export const secondsOf = (text: string): number => msOf(text) / 1_000;
-/** For the command that does the same. */
-export const durationWord = (text: string): string => (msOf(text) >= 0 ? durationText(msOf(text)) : "DURATION");
 
 export function DurationField({ value, onChange, endless, hint, ...field }: DurationFieldProps) {
   const examples = `30m, 6h or 7d${endless === undefined ? "" : `, or ${endless}`}`;
