@@ -22,8 +22,11 @@ const HOLES: Edit[] = [
   // A derived read shows a record that only its owner may read.
   { file: "contract.ts", from: "access: [viewer, person],", to: "access: [viewer, { ...person, internal: false }]," },
 ];
-const NO_POLICIES: Edit[] = [
-  inAcceptance("  register: {", "  $policies: {}, register: {"),
+const OPEN_POLICIES: Edit[] = [
+  inAcceptance(
+    "  register: {",
+    '  $policies: { user: "open", article: "open", body: "open", favorite: "open", comment: "open" }, register: {',
+  ),
   ...["linked: true, lookups", "      lookups,", "comment, lookups"].map(
     (from): Edit => ({ file: "contract.ts", from, to: from.replace("lookups", "lookups: {}") }),
   ),
@@ -32,7 +35,7 @@ const REPORTING = ["user", "article", "body"].map((type) =>
   inAcceptance(`    ${type}: {\n`, `    ${type}: { mode: "report",\n`),
 );
 
-const cluster = useCluster(["--app", folders.make(1, [...HOLES, ...NO_POLICIES]), "--production"]);
+const cluster = useCluster(["--app", folders.make(1, [...HOLES, ...OPEN_POLICIES]), "--production"]);
 const api = new Api(cluster.caller, []);
 const ARTICLE = { title: "Mine", description: "", body: "Original" };
 const deface = (slug: string, as: { token: string }) =>

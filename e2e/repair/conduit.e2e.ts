@@ -26,7 +26,11 @@ const WITH_AUTHOR = {
 const weak = folders.make(1, [
   WITH_AUTHOR,
   { file: "acceptance.ts", from: "data.post.author === user", to: "user !== null" },
-  { file: "acceptance.ts", from: "  register: {", to: "  $policies: {}, register: {" },
+  {
+    file: "acceptance.ts",
+    from: "  register: {",
+    to: '  $policies: { user: "open", article: "open", body: "open", favorite: "open", comment: "open" }, register: {',
+  },
 ]);
 const cluster = useCluster(["--app", weak], "conduit");
 const { caller } = cluster;

@@ -8,7 +8,7 @@ const code = secret(z.string().max(256));
 const nothing = z.object({});
 const profile = z.object({ email, isVerified: z.boolean() });
 
-const byEmail = { find: "user", where: { email: "{email}" }, internal: true, as: "found" } as const;
+const byEmail = { find: "user", where: { email: "{email}" }, internal: [], as: "found" } as const;
 const me = { object: "user/{$user}", mode: "read", as: "me" } as const;
 
 const anybody = ["anonymous"];
@@ -52,7 +52,7 @@ export default defineContract({
       readOnly: true,
       input: z.object({ email, password }),
       output: profile,
-      access: [byEmail],
+      access: [{ ...byEmail, internal: ["email", "isVerified"] }],
       account: { action: "login", user: "{found.id}", password: "password", token: "token", refusal: "invalid-login" },
       refusals: {
         "invalid-login": { status: 401, title: "Login failed", detail: "The address or password is wrong." },

@@ -42,7 +42,7 @@ const payment = z.object({
 const refusal = (status: number, title: string, detail: string) => ({ status, title, detail });
 
 const caller = { object: "member/{tenant}/{$user}", mode: "read", as: "caller" } as const;
-const byEmail = { find: "user", where: { email: "{email}" }, internal: true, as: "person" } as const;
+const byEmail = { find: "user", where: { email: "{email}" }, internal: ["id", "email"], as: "person" } as const;
 const registered = { ...byEmail, orRefuse: "unregistered" } as const;
 const theInvoice = { object: "invoice/{id}", mode: "write", as: "invoice", orRefuse: "not-found" } as const;
 const named = z.object({ tenant: id, id });

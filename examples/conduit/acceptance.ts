@@ -46,7 +46,7 @@ const pageOf = (view: View, articles: readonly Article[], articlesCount: number)
 });
 
 const ownUser = ({ after, user }: View) => ({ user: after.getOrThrow(`user/${user}`) });
-const theProfile = (view: View<{ person: User }>) => ({ profile: profileOf(view, view.data.person.id) });
+const theProfile = (view: View<{ person: Pick<User, "id"> }>) => ({ profile: profileOf(view, view.data.person.id) });
 const theArticle = (view: View<{ post: Article }>) => articleOf(view, view.data.post.id);
 
 export default defineAcceptance<Conduit>({

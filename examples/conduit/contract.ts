@@ -58,8 +58,9 @@ const taken = {
 const viewer = { object: "user/{$user}", mode: "read", as: "viewer" } as const;
 const member = { ...viewer, orRefuse: "no-account" } as const;
 const ownUser = { ...member, mode: "write" } as const;
-// A user may read only their own record. Replies show others as a `profile`, without the e-mail address.
-const others = { mode: "read", internal: true } as const;
+// A user may read only their own record. Of others, operations see only these fields.
+const others = { mode: "read", internal: ["id", "username", "bio", "image"] } as const;
+const ownLogin = { internal: [...others.internal, "email"] } as const;
 const named = (username: string) => ({ find: "user", where: { username }, ...others }) as const;
 const person = { ...named("{username}"), as: "person", orRefuse: "no-profile" } as const;
 const post = { find: "article", where: { slug: "{slug}" }, as: "post", orRefuse: "no-article" } as const;
@@ -153,7 +154,7 @@ export default defineContract({
       },
       input: z.object({ user: z.object({ email: z.string().max(254).toLowerCase(), password }) }),
       output: oneUser,
-      access: [{ find: "user", where: { email: "{user.email}" }, ...others, as: "known", orRefuse: "invalid" }],
+      access: [{ find: "user", where: { email: "{user.email}" }, ...ownLogin, as: "known", orRefuse: "invalid" }],
       refusals: { invalid: refusal(401, "email or password is invalid") },
     },
     "current-user": {

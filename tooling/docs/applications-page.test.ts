@@ -4,7 +4,7 @@
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { bundleApplication } from "@redoubt/cluster/bench";
+import { bundleApplication, requiredEdits } from "@redoubt/cluster/bench";
 import { afterAll, describe, expect, test } from "vitest";
 
 type Files = Readonly<Record<string, string>>;
@@ -55,7 +55,7 @@ function load<Module>(files: Files, entry: string): Promise<Module> {
 
 async function bundlingProblems(files: Files): Promise<unknown> {
   const bundled = await bundleApplication(write(files), join(scratch, "bundles"));
-  return bundled.ok ? [] : bundled.error;
+  return bundled.ok ? requiredEdits(bundled.value.contract) : bundled.error;
 }
 
 const IMPORTS = `import { attack, TestKit } from "redoubt/test";
@@ -140,8 +140,9 @@ test("develop/versions.md: the migration bundles", BUNDLING, async () => {
   expect(await bundlingProblems(migrated)).toEqual([]);
 });
 
-test("develop/changes.md: only staff ship an order, and only once", async () => {
-  const objects = { "user/sam": { role: "staff" }, "order/1": { email: "ada@example.org", status: "open" } };
+test("develop/changes.md: only staff ship an order, and only once", BUNDLING, async () => {
+  expect(await bundlingProblems(filesOf("develop/changes.md"))).toEqual([]);
+  const objects = { "user/sam": { id: "sam", role: "staff" }, "order/1": { email: "ada@example.org", status: "open" } };
   const genesis = JSON.stringify(Object.entries(objects).map(([object, value]) => ({ object, value })));
   const kit = await kitOf(
     edited(filesOf("develop/changes.md"), "contract.ts", "users: {},", `$& genesis: ${genesis},`),

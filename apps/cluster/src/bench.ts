@@ -1,4 +1,5 @@
 /** The parts of the servers that the benchmarks in bench/src measure on their own. Not a public API. */
+export { requiredEdits } from "@redoubt/application";
 export { locateRecord, openJournal } from "./adapters/journal/index.ts";
 export { decodeSegmentHeader } from "./adapters/journal/segments/segment-format.ts";
 export { type PostgresSettings, startPostgres } from "./adapters/postgres/index.ts";

@@ -2,6 +2,14 @@ import { defineAcceptance, jsonEqual, must } from "@redoubt/application";
 import type contract from "./contract.ts";
 
 export default defineAcceptance<typeof contract>({
+  $policies: {
+    user: {
+      read: ({ value, user }) => value.id === user,
+      create: true,
+      delete: ({ value, user }) => value.id === user,
+    },
+    note: "open",
+  },
   register: {
     refusals: { taken: ({ data }) => data.existing !== null },
     accept: must("user-stored", ({ after, input, newId }) =>

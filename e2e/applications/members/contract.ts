@@ -27,7 +27,7 @@ export default defineContract({
       input: z.object({ email, password }),
       output: account,
       access: [
-        { find: "user", where: { email: "{email}" }, as: "existing" },
+        { find: "user", where: { email: "{email}" }, internal: [], as: "existing" },
         { object: "user/{$new}", mode: "create" },
       ],
       account: { action: "register", password: "password", token: "token" },
@@ -40,7 +40,7 @@ export default defineContract({
       readOnly: true,
       input: z.object({ email, password }),
       output: account,
-      access: [{ find: "user", where: { email: "{email}" }, as: "found" }],
+      access: [{ find: "user", where: { email: "{email}" }, internal: ["id"], as: "found" }],
       account: { action: "login", user: "{found.id}", password: "password", token: "token", refusal: "invalid-login" },
       refusals: {
         "invalid-login": { status: 401, title: "Login failed", detail: "The address or password is wrong." },

@@ -10,6 +10,7 @@ const unknown = ({ data }: { data: object }): boolean => Object.values(data).inc
 const logout: object = release.version > 1 ? { logout: { reply } } : {};
 
 export default defineAcceptance<typeof contract>({
+  $policies: { user: "open" },
   open: { reply, accept: resultsIn(({ input }) => ({ [`account/${input.id}`]: opened(input) })) },
   deposit: {
     reply,

@@ -8,12 +8,22 @@ import type { LoadedApplication } from "../applications/load-application.ts";
 
 const BANK = fileURLToPath(new URL("../../../../examples/bank", import.meta.url));
 
+/** `handler`, `accept` and `policy` are expressions, and `limits` are fields of the operation. */
+interface Probe {
+  readonly handler?: string;
+  readonly accept?: string;
+  readonly policy?: string;
+  readonly limits?: string;
+  readonly version?: number;
+  readonly hasUsers?: boolean;
+}
+
 /** A contract with one operation `probe` {name, code} on an object `thing/{name}` with any value. */
-const probeContract = (limits: string, version: number): string => `
+const probeContract = ({ limits = "", version = 1, hasUsers }: Probe): string => `
 import { defineContract } from "@redoubt/application";
 import { z } from "zod";
 export default defineContract({
-  name: "probe", title: "Probe", version: ${version},
+  name: "probe", title: "Probe", version: ${version}, ${hasUsers ? "users: {}," : ""}
   objects: { thing: { key: "{name}", schema: z.unknown() } },
   operations: {
     probe: {
@@ -32,16 +42,16 @@ export class Bundles {
     return this.#bundle(BANK);
   }
 
-  /** An application whose handler and acceptance routine are the given expressions; `limits` are fields of its operation. */
-  probe(files: { handler?: string; accept?: string; limits?: string; version?: number }): Promise<LoadedApplication> {
+  probe(files: Probe): Promise<LoadedApplication> {
     const folder = join(this.#folder, `application-${++this.#applications}`);
     mkdirSync(folder);
-    writeFileSync(join(folder, "contract.ts"), probeContract(files.limits ?? "", files.version ?? 1));
+    writeFileSync(join(folder, "contract.ts"), probeContract(files));
     writeFileSync(join(folder, "execution.ts"), `export default { probe: ${files.handler ?? "() => null"} };`);
+    const policies = files.policy ? `$policies: { thing: ${files.policy} },` : "";
     const accept = files.accept ?? "() => undefined";
     writeFileSync(
       join(folder, "acceptance.ts"),
-      `export default { probe: { accept: ${accept}, refusals: { no: () => true } } };`,
+      `export default { ${policies} probe: { accept: ${accept}, refusals: { no: () => true } } };`,
     );
     return this.#bundle(folder);
   }

@@ -9,6 +9,7 @@ import { type ParseObject, parseObject } from "../data/parsed-objects.ts";
 import type { Scope } from "../data/scope.ts";
 import type { OperationResult } from "../execution/operation-steps.ts";
 import { checkPolicies } from "../policies/check-policies.ts";
+import { exposedView } from "../policies/exposure.ts";
 import type { Violation } from "../policies/types.ts";
 import { normalizedInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
@@ -97,7 +98,7 @@ function replyOf(
   if (problem) return { status: problem.status, body: problem };
   const denied = checkPolicies({ contract, policies, record, scope, lookedUp: all.reads, onReported });
   if (denied) return denied;
-  const given = givenReply(routine, view);
+  const given = givenReply(routine, exposedView(scope, view));
   const reader = readersOf(contract).output(operation.name);
   const parsed = reader?.read(given);
   if (!parsed?.ok) return { check: "reply-schema", detail: `reply: ${valueProblem(reader, given)}` };

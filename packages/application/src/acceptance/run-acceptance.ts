@@ -18,6 +18,7 @@ import { factsOfTicket, type RequestFacts } from "../data/request-facts.ts";
 import type { Scope } from "../data/scope.ts";
 import { acceptWithEffects } from "../effects/judge-effects.ts";
 import { checkPastWrites, checkPolicies } from "../policies/check-policies.ts";
+import { exposedView } from "../policies/exposure.ts";
 import type { Violation } from "../policies/types.ts";
 import { determinedWrites } from "../privacy/determined.ts";
 import { findLeak } from "../privacy/find-leak.ts";
@@ -242,7 +243,7 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
     (stated && checkChange(stated, mayEmit)) ??
     (mayEmit && !stated ? acceptWithEffects(routine, view) : routine?.accept?.(view));
   if (failure || !operation.derived) return failure;
-  const expected = derivedReply(contract, routine, view);
+  const expected = derivedReply(contract, routine, exposedView(scope, view));
   if (jsonEqual(expected, record.reply.body)) return undefined;
   const compared = { object: "reply", expected, actual: record.reply.body };
   return { check: "reply-derived", detail: "the reply does not match the one derived from the state", compared };

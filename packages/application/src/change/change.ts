@@ -16,13 +16,14 @@ import { emits } from "../effects/judge-effects.ts";
 import type { ObjectName, Transaction } from "../execution/define-execution.ts";
 import { isPlainJson, plainJson } from "../execution/plain-json.ts";
 import { objectExists } from "../execution/transaction-buffer.ts";
+import { exposedValue, withHiddenFields } from "../policies/exposure.ts";
 import { normalizedValue, readersOf } from "../rules/contract-readers.ts";
 import type { ChangeView } from "./types.ts";
 
 export interface ChangeRequest {
   readonly contract: ContractJson;
   readonly change: NonNullable<AcceptanceRoutine["change"]>;
-  readonly scope: Pick<Scope, "access" | "results">;
+  readonly scope: Pick<Scope, "access" | "results" | "policy">;
   readonly view: AcceptanceView;
 }
 
@@ -60,10 +61,11 @@ function statedChange(request: ChangeRequest): StatedChange {
   if (!Array.isArray(effects) || effects.some((effect) => typeof effect?.name !== "string"))
     throw wrong("must give its effects as a list of { name, payload }");
   const writes: [ObjectName<string>, unknown][] = [];
-  for (const [object, value] of Object.entries(values) as typeof writes) {
+  for (const [object, stated] of Object.entries(values) as typeof writes) {
     const access = scope.access.get(object);
     if (!access || isReserved(object)) throw wrong(`writes ${object}, which its access list does not name`);
     const before = view.before.get(object);
+    const value = withHiddenFields(scope, object, before, stated);
     // A value in the view has passed its schema, so an equal one need not be parsed again.
     const proposed = view.after.get(object);
     const after = jsonEqual(proposed, value) && isPlainJson(value) ? proposed : storedValue(contract, object, value);
@@ -87,7 +89,8 @@ function storedValue(contract: ContractJson, object: string, value: unknown): un
 /** It holds nothing that the execution server chose. Its values are copies, so a `change` may modify and return them. */
 function changeViewOf({ view, scope }: ChangeRequest): ChangeView {
   const { operation, input, principal, user, now, id, newId, newNumber } = view;
-  const read = (object: string): unknown => copyOf(view.before.get(object as ObjectName<string>));
+  const read = (object: string): unknown =>
+    copyOf(exposedValue(scope, object, view.before.get(object as ObjectName<string>)));
   const { data, nameOf } = namedData(scope.results, read);
   const before = objectsView(read);
   return { operation, input: copyOf(input), principal, user, now, id, newId, newNumber, data, nameOf, before };

@@ -13,7 +13,7 @@ import { compileAllowances, compileEffects } from "../effects/compile-effects.ts
 import { withOutboxDefinitions } from "../effects/outbox-definitions.ts";
 import { compileInvariants, withRangeIndexes } from "../invariants/compile-invariants.ts";
 import { checkLookups } from "../policies/compile-lookups.ts";
-import { compilePreconditions, withGuards } from "../preconditions/compile-preconditions.ts";
+import { compilePreconditions, entryLabels, withGuards } from "../preconditions/compile-preconditions.ts";
 import { compileSensitive } from "../privacy/masked-fields.ts";
 import { readersOf } from "../rules/contract-readers.ts";
 import { problemSentence } from "../rules/expected.ts";
@@ -178,7 +178,7 @@ function compileOperation(
   const derived = operation.derived ?? (known.derived && !isReserved(name));
   const scoped = derived || operation.guard !== undefined || isScoped(operation, known.objects);
   const access = scoped
-    ? compileScope(operation, input?.json, known.objects, report)
+    ? compileScope(operation, input?.json, known.objects, report, entryLabels(operation, known.guards))
     : operation.access.map((entry) => compileAccess(entry, input?.json, known, readOnly, report));
   if (input) checkTitle(operation.title, input.json, report);
   const deadlineMs = operation.deadlineMs ?? LIMITS.defaultDeadlineMs;

@@ -86,6 +86,8 @@ export interface AccessTemplate {
   readonly distinct?: DistinctContract;
   /** The caller need not be allowed to read what it names. */
   readonly internal?: true;
+  /** With `internal`: the only fields that the operation's code sees. Absent: all. */
+  readonly exposes?: readonly string[];
   /** By field that the type's lookups use: the value that the operation gives it. */
   readonly sets?: Readonly<Record<string, FilterValue>>;
   /** Only in built-in operations: it names the objects of its type that `input.objects` lists by their stored names. */

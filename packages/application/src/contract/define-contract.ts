@@ -70,8 +70,8 @@ export interface AccessDefinition {
   readonly as?: string;
   /** With `object` or `find`: the refusal to answer with if there is no such object. The result is then never null. */
   readonly orRefuse?: string;
-  /** The operation needs these objects for itself, so their policy need not let the caller read them. */
-  readonly internal?: boolean;
+  /** The only fields that the operation sees. No policy checks who reads them. `true` is for a type without fields. */
+  readonly internal?: readonly string[] | boolean;
   /** By field that the type's `lookups` use: the value that the operation gives it. Default: the input's field of that name. */
   readonly sets?: Readonly<Record<string, FilterValue>>;
   /** The entry applies only when, or unless, this optional input field is present: `"{author}"`. */

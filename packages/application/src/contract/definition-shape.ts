@@ -34,7 +34,7 @@ const accessEntry = z
     complete: z.boolean(),
     as: text,
     orRefuse: text,
-    internal: z.boolean(),
+    internal: z.union([z.array(text), z.boolean()], "a list of fields"),
     sets: z.record(text, filterValue),
     when: text,
     unless: text,

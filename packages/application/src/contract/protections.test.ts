@@ -155,11 +155,6 @@ test.each<[string, string, Changes]>([
   ["policy:booking", "its policy only reports violations", withPolicy({ ...policy, mode: "report" })],
   ["policy:booking", "its policy lets everybody change", withPolicy({ ...policy, change: true })],
   ["policy:booking", "its policy lets everybody create, change, delete", withPolicy("open")],
-  [
-    "access:cancel",
-    "booking/{id} is internal, so no policy checks who reads it",
-    { cancel: { access: [{ ...own, orRefuse: "missing", internal: true }] } },
-  ],
 ])("opening a policy needs the consent %s, and closing it needs none: %s", (accept, message, changes) => {
   const weaker = bundled(changes);
   expect(compareContracts(strict, { ...weaker, version: 2 }).problems).toMatchObject([{ accept, message }]);

@@ -10,6 +10,7 @@ import { isReserved, typeOfObject } from "../data/names.ts";
 import { EFFECT_LIMITS } from "../effects/effect-contract.ts";
 import { rangeIndexesOf } from "../invariants/ranges.ts";
 import type { Transitions } from "../invariants/types.ts";
+import { widerExposure } from "../policies/internal-fields.ts";
 import { POLICY_ACTIONS } from "../policies/types.ts";
 import { guardOf } from "../preconditions/compile-preconditions.ts";
 import type { ContractProblem } from "./compile-contract.ts";
@@ -30,13 +31,6 @@ type Named<Value> = Readonly<Record<string, Value>>;
 type TestedOperation = OperationContract & { readonly strength: OperationStrength | undefined };
 
 const OPENINGS_OF_TYPE: Kinds<ObjectContract> = { policy: openedPolicy };
-
-const OPENINGS_OF_OPERATION: Kinds<OperationContract> = {
-  access: (from, to) =>
-    without(checkedReads(from), checkedReads(to))
-      .filter((object) => to.access.some((entry) => entry.object === object))
-      .map((object) => `${object} is internal, so no policy checks who reads it`),
-};
 
 const OF_CONTRACT: Kinds<ContractJson> = {
   $across: (from, to) => lostRules("invariant", from.acrossDigests, to.acrossDigests),
@@ -120,10 +114,7 @@ export function lostProtections(from: ContractJson, to: ContractJson): ContractP
 
 /** Both contracts are as they were bundled. */
 export const openings = (from: ContractJson, to: ContractJson): Consent[] =>
-  [
-    ...lostInEach(OPENINGS_OF_TYPE, "object", from.objects, to.objects),
-    ...lostInEach(OPENINGS_OF_OPERATION, "operation", from.operations, to.operations),
-  ].map(consentTo);
+  [...lostInEach(OPENINGS_OF_TYPE, "object", from.objects, to.objects), ...widerExposure(from, to)].map(consentTo);
 
 const lostIn = <Part>(kinds: Kinds<Part>, where: string, from: Part, to: Part): ContractProblem[] =>
   Object.entries(kinds).flatMap(([field, lost]) => lost(from, to).map((message) => ({ where, field, message })));
@@ -230,9 +221,6 @@ function newCallers({ allow: from }: OperationContract, { allow: to }: Operation
 
 const requiredResults = ({ preconditions = [] }: OperationContract): string[] =>
   preconditions.flatMap((each) => ("result" in each ? each.result : []));
-
-const checkedReads = ({ access }: OperationContract): string[] =>
-  access.flatMap(({ object, internal }) => (internal || isReserved(object) ? [] : object));
 
 const writtenTypes = ({ access }: OperationContract): string[] =>
   access.flatMap(({ object, mode }) => (mode === "read" || isReserved(object) ? [] : typeOfObject(object)));

@@ -3,10 +3,16 @@
  * deployed. If it is deployed already, it keeps serving, and an incident lists the edits. So each rule reads only the bundled
  * contract, which may come from an earlier release, and its message shows the edit.
  */
+import { unnamedInternalFields } from "../policies/internal-fields.ts";
+import { missingPolicies } from "../policies/reach.ts";
 import { ruleEdits } from "../policies/rule-edits.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson } from "./contract-json.ts";
 
-const RULES: readonly ((contract: ContractJson) => ContractProblem[])[] = [ruleEdits];
+const RULES: readonly ((contract: ContractJson) => ContractProblem[])[] = [
+  missingPolicies,
+  unnamedInternalFields,
+  ruleEdits,
+];
 
 export const requiredEdits = (contract: ContractJson): ContractProblem[] => RULES.flatMap((rule) => rule(contract));

@@ -9,6 +9,7 @@ import type { AccessDefinition, OperationDefinition } from "../contract/define-c
 import { fieldAt, isKeySchema, isScalarSchema, itemsOf, typeNameOf } from "../contract/schema/schema-path.ts";
 import { type PathStep, parseTemplate } from "../contract/template.ts";
 import { lookupFieldsOf } from "../policies/compile-lookups.ts";
+import { internalProblems } from "../policies/internal-fields.ts";
 import { objectField } from "./compile-indexes.ts";
 import { compileFind, listProblem, withoutLists } from "./compile-unique.ts";
 import { collationOf } from "./indexes/collation.ts";
@@ -74,10 +75,11 @@ export function compileScope(
   input: JsonSchema | undefined,
   objects: Objects,
   report: (field: string, message: string) => void,
+  labelOf: (at: number) => string,
 ): AccessTemplate[] {
   const results = new Map<string, Source>();
   return operation.access.flatMap((entry, at) => {
-    const reportEntry = (message: string): void => report("access", `entry ${at + 1}: ${message}`);
+    const reportEntry = (message: string): void => report("access", `${labelOf(at)}: ${message}`);
     const compiled = input && new EntryCompiler({ input, results, objects, report: reportEntry }).compile(entry);
     if (compiled && operation.readOnly && compiled.mode !== "read")
       reportEntry(`its mode is ${compiled.mode}, but the operation is read-only`);
@@ -127,7 +129,11 @@ class EntryCompiler {
     if (entry.when !== undefined) this.#needs.push(entry.when);
     if (entry.unless !== undefined) this.#needs.push(`not ${entry.unless}`);
     const [own, schema] = this[kind](entry, type);
-    const forPolicy = { internal: entry.internal || undefined, sets: this.#sets(entry, type) };
+    const { internal } = entry;
+    const orders = [own.query ?? [], Object.values(own.query?.orders ?? {})].flat().flatMap(({ order }) => order);
+    for (const problem of internalProblems(entry, type, orders)) this.#report(problem);
+    const exposes = typeof internal === "object" ? internal : undefined;
+    const forPolicy = { internal: internal ? true : undefined, exposes, sets: this.#sets(entry, type) };
     if (entry.as !== undefined) this.#name(entry.as, schema);
     const { mode = "read", complete = false, as, when, unless } = entry;
     const compiled = {

@@ -8,6 +8,25 @@ export type QueryRows<Row, Count = undefined> = Row[] & { readonly count: Count;
 type Row<Contract extends ContractDefinition, Type> =
   Type extends ObjectType<Contract> ? ValueOf<Contract, Type> : never;
 
+type Exposed<Value, Path extends string> = Value extends object
+  ? {
+      [Name in keyof Value as Name extends (Path extends `${infer First}.${string}` ? First : Path)
+        ? Name
+        : never]: Name extends Path
+        ? Value[Name]
+        : Exposed<Value[Name], Path extends `${Name & string}.${infer Rest}` ? Rest : never>;
+    }
+  : Value;
+
+/** A row as the entry shows it. */
+type Shown<Contract extends ContractDefinition, Type, Entry> = Entry extends {
+  readonly internal: readonly (infer Path extends string)[];
+}
+  ? string extends Path
+    ? Row<Contract, Type>
+    : Exposed<Row<Contract, Type>, Path>
+  : Row<Contract, Type>;
+
 type ItemOf<Value> = Value extends readonly (infer Item)[] ? Item : Value;
 
 type SumsOf<Entry> = Entry extends { readonly sum: readonly (infer Field extends string)[] }
@@ -19,17 +38,17 @@ type ListsIn<Entry> = Entry extends { readonly where: infer Where }
   : never;
 
 type ResultOf<Contract extends ContractDefinition, Entry> = Entry extends { readonly query: infer Type }
-  ? QueryRows<Row<Contract, Type>, Entry extends { readonly count: true } ? number : undefined> & SumsOf<Entry>
+  ? QueryRows<Shown<Contract, Type, Entry>, Entry extends { readonly count: true } ? number : undefined> & SumsOf<Entry>
   : Entry extends { readonly find: infer Type }
     ? [ListsIn<Entry>] extends [never]
-      ? Row<Contract, Type> | null
-      : Row<Contract, Type>[]
+      ? Shown<Contract, Type, Entry> | null
+      : Shown<Contract, Type, Entry>[]
     : Entry extends { readonly distinct: infer Type; readonly field: infer Field }
       ? (Field extends keyof Row<Contract, Type> ? ItemOf<Row<Contract, Type>[Field]> : unknown)[]
       : Entry extends { readonly object: `${infer Type}/${infer Key}` }
         ? Key extends `${string}[]${string}`
-          ? Row<Contract, Type>[]
-          : Row<Contract, Type> | null
+          ? Shown<Contract, Type, Entry>[]
+          : Shown<Contract, Type, Entry> | null
         : unknown;
 
 export type ResultsOf<Contract extends ContractDefinition, Entries> = {

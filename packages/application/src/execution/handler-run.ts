@@ -9,6 +9,7 @@ import { userOf } from "../data/names.ts";
 import { newIdOf, newNumberOf } from "../data/request-facts.ts";
 import { resolveScope, type Scope, visibleObjectsOf } from "../data/scope.ts";
 import { predicatesIn } from "../invariants/predicates.ts";
+import { exposedTransaction, exposedValue } from "../policies/exposure.ts";
 import { policiesIn } from "../policies/prepare-policies.ts";
 import type { ExecutionContext, Transaction } from "./define-execution.ts";
 import { type FinishedOperation, OperationSteps, type Values } from "./operation-steps.ts";
@@ -78,7 +79,7 @@ async function valuesOf(buffer: TransactionBuffer, objects: readonly string[]): 
 export async function runHandler(run: OperationRun, steps: OperationSteps, before: Values): Promise<FinishedOperation> {
   const { buffer, scope, request } = steps;
   const given = await handlerOf(run)?.(
-    buffer.transaction,
+    exposedTransaction(scope, before, buffer.transaction),
     request.operation.derived && scope ? plainJson(run.input, "the input") : run.input,
     contextOf(run, scope, before),
   );
@@ -100,7 +101,7 @@ function handlerOf({ contract, operation, routines, handlers }: OperationRun): A
 function contextOf(run: OperationRun, scope: Scope | undefined, before: Values): ExecutionContext {
   const id = (label: string): string => run.deriveId(label);
   const { data, nameOf } = scope
-    ? namedData(scope.results, (object) => plainJson(before.get(object) ?? null, object))
+    ? namedData(scope.results, (object) => plainJson(exposedValue(scope, object, before.get(object) ?? null), object))
     : NO_DATA;
   return {
     principal: run.principal,

@@ -16,6 +16,7 @@ import { constrainedType, type Invariants } from "../invariants/check-values.ts"
 import { violationIn } from "../invariants/own-check.ts";
 import type { ConflictError } from "../invariants/violation.ts";
 import { checkPolicies } from "../policies/check-policies.ts";
+import { exposedView } from "../policies/exposure.ts";
 import type { Policies } from "../policies/types.ts";
 import { normalizedValue, readersOf } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
@@ -103,7 +104,9 @@ export class OperationSteps {
       return known;
     };
     const changed = operation.derived && this.scope ? this.#view(before, stored()) : undefined;
-    const body = changed ? derivedReply(contract, routine, changed) : plainJson(given, "the reply");
+    const body = changed
+      ? derivedReply(contract, routine, exposedView(this.scope, changed))
+      : plainJson(given, "the reply");
     const own = { reply: { status: 200, body }, reads: this.reads(), writes };
     const constrained = writes.filter(({ object }) => constrainedType(request, object));
     const view = constrained.length > 0 && { ...(changed ?? this.#view(before, stored())), reply: own.reply };

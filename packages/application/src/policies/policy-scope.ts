@@ -10,6 +10,8 @@ export class PolicyScopeBuilder {
   readonly #user: string | undefined;
   readonly #read: ReadObject;
   readonly #internal = new Set<string>();
+  /** Null: every field. */
+  readonly #exposed = new Map<string, readonly string[] | null>();
   readonly #shown: (readonly string[])[] = [];
   readonly #lookups = new Set<string>();
   readonly #totals: Total[] = [];
@@ -30,7 +32,7 @@ export class PolicyScopeBuilder {
     select: (expression: Expression) => readonly unknown[],
   ): void {
     const { internal, mode } = step.entry;
-    if (internal) for (const object of objects) this.#internal.add(object);
+    if (internal) for (const object of objects) this.#addInternal(object, step.entry.exposes);
     else this.#shown.push(objects);
     if (!step.hasLookups) return;
     const mayBeNew = mode === "create" || mode === "upsert" || step.sets.size > 0;
@@ -58,7 +60,16 @@ export class PolicyScopeBuilder {
     const [internal, lookups, totals] = [this.#internal, this.#lookups, this.#totals];
     if (internal.size > 0) for (const object of this.#shown.flat()) internal.delete(object);
     for (const object of lookups) if (access.has(object)) lookups.delete(object);
-    return internal.size + lookups.size + totals.length > 0 ? { internal, lookups, totals } : undefined;
+    if (internal.size + lookups.size + totals.length === 0) return undefined;
+    const exposed = new Map<string, readonly string[]>();
+    for (const [object, fields] of this.#exposed) if (fields && internal.has(object)) exposed.set(object, fields);
+    return { internal, lookups, totals, exposed: exposed.size > 0 ? exposed : undefined };
+  }
+
+  #addInternal(object: string, fields: readonly string[] | undefined): void {
+    const known = this.#exposed.get(object);
+    this.#internal.add(object);
+    this.#exposed.set(object, known === null || !fields ? null : known ? [...known, ...fields] : fields);
   }
 
   #lookUp({ type }: Step, subject: Subject): void {

@@ -95,6 +95,8 @@ export interface Total {
 export interface PolicyScope {
   /** The objects that only `internal` entries name. */
   readonly internal: ReadonlySet<string>;
+  /** For those of them whose entries name fields: the only ones that the operation sees. */
+  readonly exposed?: ReadonlyMap<string, readonly string[]> | undefined;
   /** The objects that only the lookups of types name. The operation's code does not see them. */
   readonly lookups: ReadonlySet<string>;
   readonly totals: readonly Total[];

@@ -26,7 +26,7 @@ function expanded(definition: ContractDefinition, written: OperationDefinition, 
   const operation = { ...(guard && users && { allow: ["user"] }), ...written, access };
   for (const [at, entry] of access.entries()) {
     const problem = entry.orRefuse === undefined ? undefined : lookupProblem(entry);
-    if (problem !== undefined) report("access", `entry ${at + 1}: orRefuse ${problem}`);
+    if (problem !== undefined) report("access", `${entryLabels(written, guards)(at)}: orRefuse ${problem}`);
   }
   const { preconditions = [] } = compilePreconditions(operation, guards);
   const needed = [
@@ -40,6 +40,15 @@ function expanded(definition: ContractDefinition, written: OperationDefinition, 
     return found ? [[refusal, found] as const] : [];
   });
   return { ...operation, refusals: { ...Object.fromEntries(used), ...written.refusals } };
+}
+
+/** Names an entry of the expanded access list by its place in the source: a guard's entries come first. */
+export function entryLabels(
+  { guard: name }: OperationDefinition,
+  guards: ContractDefinition["guards"] = {},
+): (at: number) => string {
+  const count = name !== undefined && Object.hasOwn(guards, name) ? (guards[name]?.access.length ?? 0) : 0;
+  return (at) => (at < count ? `entry ${at + 1} of the guard "${name}"` : `entry ${at - count + 1}`);
 }
 
 function named<Value>(

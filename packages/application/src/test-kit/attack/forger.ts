@@ -14,6 +14,7 @@ import { isIndexObject } from "../../data/names.ts";
 import { factsOfTicket, type RequestFacts } from "../../data/request-facts.ts";
 import { resolveScope, type Scope } from "../../data/scope.ts";
 import { checkEffects } from "../../effects/emitted.ts";
+import { exposedView } from "../../policies/exposure.ts";
 import { normalizedInput } from "../../rules/contract-readers.ts";
 import { ACCOUNT_PART, hasAccount, splitAccountPart } from "../../users/account-part.ts";
 import { harmOf } from "./judging.ts";
@@ -116,7 +117,7 @@ export class Forger {
     const { contract, routines } = this.#application;
     try {
       const view = this.viewOf(record);
-      const derived = derivedReply(contract, routines.get(record.operation), view);
+      const derived = derivedReply(contract, routines.get(record.operation), exposedView(this.scope, view));
       const { account } = splitAccountPart(this.plain.reply.body);
       const body = account ? { ...(derived as object), [ACCOUNT_PART]: account } : derived;
       return { ...record, reply: { status: 200, body } };

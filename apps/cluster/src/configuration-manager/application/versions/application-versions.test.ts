@@ -20,7 +20,11 @@ const memory = memoryOver<PartOf<"applications">>({});
 beforeAll(async () => {
   first = await bundles.probe({});
   second = await bundles.probe({ version: 2 });
-  versions = new ApplicationVersions({
+  versions = managerOf(first, memory);
+}, BUNDLE_MS);
+
+function managerOf(first: LoadedApplication, memory = memoryOver<PartOf<"applications">>({})): ApplicationVersions {
+  const versions: ApplicationVersions = new ApplicationVersions({
     cluster: { application: first.hash, createdAt: 0, development: false },
     jobs: new TestJobs(),
     state: { askAny: async () => undefined },
@@ -55,7 +59,8 @@ beforeAll(async () => {
       },
     },
   });
-}, BUNDLE_MS);
+  return versions;
+}
 
 afterAll(() => bundles.remove());
 
@@ -94,4 +99,31 @@ test("a bundle that is missing on this node or was never deployed is refused", a
   const unknown = "0".repeat(64);
   await expect(versions.check({ hash: unknown })).rejects.toThrow(`no intact bundle ${unknown}`);
   await expect(versions.rollBack(unknown, actor)).rejects.toThrow("this version was never deployed");
+});
+
+test("a version without a needed policy keeps serving, but returns only with consent", {
+  timeout: BUNDLE_MS,
+}, async () => {
+  const served = (version: number, policy?: string) =>
+    bundles.probe({ version, limits: 'allow: ["user"],', ...(policy && { policy }), hasUsers: true });
+  const [old, forgotten, closed, open] = await Promise.all([
+    served(1),
+    served(2),
+    served(3, "{ read: true }"),
+    served(4, '"open"'),
+  ]);
+  const manager = managerOf(old);
+  const deploy = ({ hash }: LoadedApplication, accept: string[] = []) =>
+    manager.deploy({ hash, trialRequests: 0, accept, breaking: true }, actor);
+  await expect(deploy(forgotten, ["policy:thing"])).rejects.toThrow('$policies: { thing: "open" }');
+  expect((await manager.loadCandidate(forgotten.hash, actor)).problems).toMatchObject([{ isEdit: true }]);
+  await deploy(closed);
+  await expect(deploy(open, ["policy:other"])).rejects.toThrow("add --accept policy:thing");
+  expect((await manager.overview()).rollback?.consents).toMatchObject([{ accept: "policy:thing" }]);
+  await expect(manager.rollBack(undefined, actor)).rejects.toThrow("add --accept policy:thing");
+  expect(manager.current).toBe(closed.hash);
+  await deploy(open, ["policy:thing"]);
+  await manager.rollBack(undefined, actor);
+  await manager.rollBack(old.hash, actor, ["policy:thing"]);
+  expect(manager.current).toBe(old.hash);
 });
