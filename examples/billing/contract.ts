@@ -89,6 +89,7 @@ export default defineContract({
       ...charge,
       then: "charged",
       encoding: "form",
+      idempotencyHeader: "Idempotency-Key",
       headers: { "Stripe-Version": "2026-12-16.endive" },
       body: {
         amount: "{amount}",

@@ -359,7 +359,7 @@ export default defineContract({
       readOnly: true,
       input: z.object({}),
       output: z.object({ tags: z.array(name) }),
-      access: [{ distinct: "article", field: "tagList", limit: 500, as: "tags" }],
+      access: [{ distinct: "article", field: "tagList", limit: 500, truncate: true, as: "tags" }],
     },
   },
 });

@@ -77,6 +77,7 @@ const sharingFullParts = [
   { name: "signatures", minutes: 12, e2e: "screening/signatures" },
   { name: "durable-parts", minutes: 60, e2e: "storage/durable-parts" },
   { name: "conflicts", minutes: 12, e2e: "storage/conflicts" },
+  { name: "kept-data", minutes: 10, e2e: "storage/kept-data" },
   { name: "policies", minutes: 12, e2e: "conduit/policies" },
   { name: "external-databases", minutes: 15, e2e: "storage/external-databases" },
   { name: "files", minutes: 10, e2e: "files" },

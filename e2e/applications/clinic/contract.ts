@@ -30,7 +30,7 @@ export default defineContract({
   effects: {
     sms: { kind: "webhook", payload: z.strictObject({ to: text, text: z.string() }) },
     letter: { kind: "mail" },
-    carrier: { kind: "call", ...lookUp, then: "looked-up" },
+    carrier: { kind: "call", ...lookUp, then: "looked-up", idempotencyHeader: "Idempotency-Key" },
   },
   operations: {
     admit: {

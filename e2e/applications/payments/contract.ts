@@ -35,7 +35,7 @@ export default defineContract({
     },
   },
   effects: {
-    charge: { kind: "call", ...charge, then: "charged" },
+    charge: { kind: "call", ...charge, then: "charged", idempotencyHeader: "Idempotency-Key" },
     notice: { kind: "webhook", payload: z.strictObject({ id }) },
     reminder: { kind: "operation", operation: "remind" },
   },

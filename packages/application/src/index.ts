@@ -60,7 +60,8 @@ export { type ParsedObject, ParsedObjects, type ParseObject, parseObject } from 
 export { factsOfTicket, type RequestValues } from "./data/request-facts.ts";
 export { resolveScope } from "./data/scope.ts";
 export { StoredData } from "./data/stored-data.ts";
-export { type CallRequest, callRequest, keyHeaderOf } from "./effects/call-request.ts";
+export { rangeFiltersOf } from "./data/queries/unsafe-queries.ts";
+export { type CallRequest, callRequest, isRepeatable, keyHeaderOf } from "./effects/call-request.ts";
 export {
   CALL_DETAIL_LENGTH_MAX,
   type CallFailure,
@@ -138,3 +139,6 @@ export { withEarlierLogouts } from "./users/compare-users.ts";
 export * from "./users/sealing.ts";
 export { secret } from "./users/secret.ts";
 export type { AccountContract, UsersContract, UsersDefinition } from "./users/types.ts";
+export { carryProblem, unknownFields } from "./contract/compatibility.ts";
+export { countingObjects } from "./acceptance/combinators.ts";
+export { withCounters } from "./invariants/counters.ts";

@@ -24,7 +24,7 @@ export const LIMITS = {
   scopeBytesMax: 3 * 1024 * 1024,
   /** Query: rows on one page, and values in one filter. @limit Contracts and queries */
   queryRowsMax: 500,
-  /** Query: rows on a page if no limit is given. @limit Contracts and queries */
+  /** Query: rows on a page whose size is not given. @limit Contracts and queries */
   queryRowsDefault: 100,
   /**
    * Query: rows that an offset may skip, and the largest count over a range. Cursors have no such limit.

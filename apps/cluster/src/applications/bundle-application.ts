@@ -15,6 +15,7 @@ import { acceptanceCodeOf } from "./trusted-code/acceptance-code.ts";
 import { openBundle } from "./bundle-access.ts";
 import { bundleEntry } from "./bundle-entry.ts";
 import { evaluateContract, evaluateExecution } from "./evaluate-contract.ts";
+import { withInvariantCode } from "./invariants/invariant-code.ts";
 import { keptStep } from "./kept-steps.ts";
 import type { ApplicationManifest, BundleFile, LoadedApplication } from "./load-application.ts";
 import { BUNDLE_FILES, bundleHash, sha256 } from "./load-application.ts";
@@ -76,11 +77,10 @@ async function bundleInto(
   const evaluated = await evaluateContract(source, work);
   if (!evaluated.ok) return evaluated;
   const contract = {
-    ...evaluated.value,
+    ...withInvariantCode(evaluated.value, acceptance.value),
     version: version ?? evaluated.value.version,
     derivesInTestThread: true,
     buildsIndexes: true,
-    dropsUnknownFields: true,
     verifiesFailures: true,
     acceptanceCode: acceptanceCodeOf(own.value, evaluated.value),
   };

@@ -27,7 +27,7 @@ const SOURCES = "sources.txt";
 
 const EVALUATE_CONTRACT = `
 import { readFileSync } from "node:fs";
-import { checkUpgrades, compileContract, prepareAcceptance, withPolicies, withPredicates, withStrength } from "@redoubt/application";
+import { checkUpgrades, compileContract, prepareAcceptance, withCounters, withPolicies, withPredicates, withStrength } from "@redoubt/application";
 import definition from "./contract.ts";
 const contract = compileContract(definition);
 let answer = contract;
@@ -36,7 +36,7 @@ if (contract.ok) {
     const routines = await import("./acceptance.ts");
     const acceptance = prepareAcceptance(contract.value, routines.default, routines["upgrades"]);
     answer = acceptance.ok ? { ok: true, value: withPolicies(withPredicates(withStrength(acceptance.value), acceptance.value.predicates), acceptance.value.policies) } : acceptance;
-    if (answer.ok) answer = checkUpgrades(answer.value, routines["upgrades"], readFileSync("${SOURCES}", "utf8"));
+    if (answer.ok) answer = checkUpgrades(withCounters(answer.value, acceptance.value.policies), routines["upgrades"], readFileSync("${SOURCES}", "utf8"));
   } catch (error) {
     answer = { ok: false, error: [{ where: "acceptance.ts", field: "", message: error instanceof Error ? error.message : String(error) }] };
   }

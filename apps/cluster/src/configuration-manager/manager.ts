@@ -20,9 +20,9 @@ import type { Alerts } from "./alerts/delivery/alerts.ts";
 import { type ConsoleAddress, consoleAddressOf } from "./alerts/senders/console-address.ts";
 import { alertsOf, pseudonymsOf } from "./alerts-wiring.ts";
 import { Conflicts } from "./application/conflicts/conflicts.ts";
-import { objectsOf } from "./application/history/value-pages.ts";
 import { Load } from "./application/load/load.ts";
 import type { Repairs } from "./application/repairs/repairs.ts";
+import { objectsOf } from "./application/history/value-pages.ts";
 import { ApplicationVersions } from "./application/versions/application-versions.ts";
 import type { IndexBuildParts } from "./application/versions/index-builds.ts";
 import { bundleSourcesOf, fetchMissingBundles } from "./application/versions/missing-bundles.ts";
@@ -220,8 +220,17 @@ export class Manager {
     this.rotation = new Rotation(this);
     const request: IndexBuildParts["request"] = (order) => this.effects.requests.request(order);
     const folder = layout.applications;
-    const objects = (type: string) => objectsOf(type, this.storedData.history);
-    this.applications = new ApplicationVersions({ ...common, folder, regulator, state: this.state, request, objects });
+    const history = () => this.storedData.history;
+    const objects = (type: string) => objectsOf(type, history());
+    this.applications = new ApplicationVersions({
+      ...common,
+      folder,
+      regulator,
+      state: this.state,
+      request,
+      history,
+      objects,
+    });
     this.blocks = new Blocks({ database, regulator, exemptAddresses: () => neverBlocked(cluster) });
     this.rules = new Rules(this);
     this.signatures = new Signatures(this);

@@ -53,9 +53,10 @@ export const startOf = (contract: ContractJson, effect: ExecuteEffect) => {
 /** The core's input for a finished execution. New versions use the schema of the version that wrote them. */
 export const finishedInput = (
   contract: ContractJson,
-  { execution, operation }: Pick<ExecuteEffect, "execution" | "operation">,
+  { execution, operation, provided }: Pick<ExecuteEffect, "execution" | "operation" | "provided">,
   output: ExecutionOutput,
 ): FinishedInput => {
-  const { reply, reads, writes } = storedOutput(contract, operation, output);
+  const storedOf = (name: string) => provided.find(({ object }) => object === name)?.bytes;
+  const { reply, reads, writes } = storedOutput(contract, operation, output, storedOf);
   return { kind: "finished", execution, reply, reads, writes, failure: output.failure };
 };

@@ -100,8 +100,7 @@ export function counts<Row, View extends AcceptanceView>(type: string, counter: 
       if (!object.startsWith(`${type}/`)) continue;
       for (const side of ["before", "after"] as const) {
         const row = valueIn(side, object);
-        const values = fieldsOf(template).map((steps) => valuesAt(row, steps) ?? []);
-        for (const holder of row === null ? [] : (namesFrom(template, values, LIMITS.objectsPerRequestMax) ?? []))
+        for (const holder of row === null ? [] : countingObjects(template, row))
           move(holder, exactSum(amount(row as Row)) * (side === "after" ? 1n : -1n));
       }
     }
@@ -118,6 +117,13 @@ export function counts<Row, View extends AcceptanceView>(type: string, counter: 
     return undefined;
   };
   return marked("counts", check, [counter.in, field, counter.amount], [type, template.type]);
+}
+
+/** The objects whose counters include this row. */
+export function countingObjects(given: Template | string, row: unknown): string[] {
+  const template = typeof given === "string" ? parsed(given) : given;
+  const values = fieldsOf(template).map((steps) => valuesAt(row, steps) ?? []);
+  return namesFrom(template, values, LIMITS.objectsPerRequestMax) ?? [];
 }
 
 function exactSum(amounts: Amounts): bigint {

@@ -1,20 +1,35 @@
 /** Upgrades every value of a change record to the current schema, using the acceptance tests' own upgrade functions. */
-import { objectContractOf } from "../contract/contract-json.ts";
+import { type ContractJson, objectContractOf } from "../contract/contract-json.ts";
+import { withCarriedFields } from "../contract/schema/carried-fields.ts";
 import { knownValue } from "../contract/schema/optional-fields.ts";
 import { valueNow } from "../contract/upgrades.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
+import { jsonEqual } from "./json-values.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
 import type { AcceptanceRecord, RecordedRead, RecordedWrite } from "./record.ts";
 
-/** New versions must be written in this application version's schema, or readers would misinterpret them. */
+/** New versions must be written in this application version's schema, and keep the fields that it does not know. */
 export function schemaFailure({ contract }: AcceptanceApplication, record: AcceptanceRecord): CheckFailure | undefined {
   if (record.isPast) return undefined;
-  for (const { object, afterSchema } of record.writes) {
-    const expected = objectContractOf(contract, object)?.version;
-    if (afterSchema !== undefined && expected !== undefined && afterSchema !== expected)
-      return { check: "object-schema", detail: `${object} is written in schema ${afterSchema}, not ${expected}` };
+  for (const write of record.writes) {
+    const { object, after } = write;
+    const type = objectContractOf(contract, object);
+    if (!type) continue;
+    const carried = carriedBy(contract, write);
+    const [expected, actual] = [carried?.schemaVersion ?? type.version, write.afterSchema ?? type.version];
+    if (actual !== expected)
+      return { check: "object-schema", detail: `${object} is written in schema ${actual}, not ${expected}` };
+    if (carried && !jsonEqual(carried.value, after))
+      return { check: "object-schema", detail: `${object} does not keep the fields of a later version as they were` };
   }
   return undefined;
+}
+
+function carriedBy(contract: ContractJson, { object, before, beforeSchema, after }: RecordedWrite) {
+  const type = contract.keepsUnknownFields ? objectContractOf(contract, object) : undefined;
+  if (!type || knownValue(contract, object, before) === before) return undefined;
+  const stored = { schemaVersion: beforeSchema ?? type.version, value: before };
+  return withCarriedFields(type, stored, knownValue(contract, object, after));
 }
 
 /** Throws when an upgrade is missing or throws. */
@@ -36,10 +51,15 @@ export function inCurrentSchemas(
   return {
     ...record,
     reads: record.reads.map(({ object, value, schema }) => ({ object, value: now(object, value, schema) })),
-    writes: record.writes.map(({ object, before, beforeSchema, after, afterSchema }) => ({
-      object,
-      before: now(object, before, beforeSchema),
-      after: record.isPast ? now(object, after, afterSchema) : after,
-    })),
+    writes: record.writes.map((write) => {
+      const { object, before, beforeSchema, after, afterSchema } = write;
+      // In any other write, an unknown field fails the schema.
+      const hidesUnknown = record.isPast || carriedBy(contract, write) !== undefined;
+      return {
+        object,
+        before: now(object, before, beforeSchema),
+        after: hidesUnknown ? now(object, after, afterSchema) : after,
+      };
+    }),
   };
 }

@@ -53,6 +53,13 @@ export function expectationsOf(check: unknown): Expectation[] {
   return inner.map((expected) => ({ kind, expected: expected as Expectation["expected"] }));
 }
 
+/** The checks that `counts` made, also within `all`. */
+export function countsIn(check: unknown): unknown[] {
+  const { kind, inner = [] } = (check as { [MARK]?: Mark } | undefined)?.[MARK] ?? {};
+  if (kind === "all") return inner.flatMap(countsIn);
+  return kind === "counts" ? [check] : [];
+}
+
 /** What `randomField` declares. */
 export interface RandomField {
   readonly objects: (view: AcceptanceView) => readonly string[];

@@ -4,9 +4,10 @@
  * whether the new acceptance tests are right.
  */
 
-import { isOutboxOperation, REHASH_OPERATION } from "@redoubt/shared";
+import { isOutboxOperation, LIMITS, REHASH_OPERATION } from "@redoubt/shared";
 import { compareStorage, isAllLinked } from "../data/compare-data.ts";
-import { isIndexObject } from "../data/names.ts";
+import { isIndexObject, isReserved } from "../data/names.ts";
+import { isPaged } from "../data/query.ts";
 import { compareEffects } from "../effects/compare-effects.ts";
 import { isOutboxType } from "../effects/outbox.ts";
 import { compareConflicts } from "../invariants/on-conflict.ts";
@@ -14,11 +15,11 @@ import { compareLookups } from "../policies/compile-lookups.ts";
 import { compareUsers, withoutAccounts } from "../users/compare-users.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import { type Consent, consentTo } from "./consent.ts";
-import type { ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
+import type { ContractJson, JsonSchema, ObjectContract, OperationContract } from "./contract-json.ts";
 import { compareHttp, compareRoutes } from "./http-compatibility.ts";
 import { lostProtections, openings } from "./protections.ts";
-import { addedOptionalFields, withoutAddedFields } from "./schema/optional-fields.ts";
-import { fieldsLost, isSameSchema, narrowings, readableBy, replyProblems } from "./schema/schema-inclusion.ts";
+import { addedOptionalFields, declaredFields, withoutAddedFields } from "./schema/optional-fields.ts";
+import { isSameSchema, narrowings, readableBy, replyProblems } from "./schema/schema-inclusion.ts";
 
 export interface ContractComparison {
   /** Empty: the new version may be deployed. Those that open a policy or only break clients can be accepted. */
@@ -33,6 +34,8 @@ export interface ComparisonOptions {
   /** Whether it was called recently, so that removing it would break clients. Default: every operation is in use. */
   readonly isInUse?: (operation: string) => boolean;
 }
+
+const WHOLE_QUERY = `a query without a limit gets all rows, and fails if there are more than ${LIMITS.queryRowsMax}; add limit: ${LIMITS.queryRowsDefault} to keep getting the first ones`;
 
 type Report = (where: string, field: string, message: string) => void;
 
@@ -96,6 +99,8 @@ function compareOperation(
   const closed =
     after.allow.length > 0 && (before.allow.length === 0 || before.allow.some((role) => !after.allow.includes(role)));
   if (closed) consent(where, "allow", "some clients that may call it now would be refused");
+  const isCut = before.access.some(({ query }) => query && !isPaged(query) && !query.whole);
+  if (isCut && after.access.some(({ query }) => query?.whole)) note(where, "access", WHOLE_QUERY);
   if (before.readOnly !== after.readOnly)
     note(where, "readOnly", `it is ${after.readOnly ? "now" : "no longer"} read-only`);
 }
@@ -155,28 +160,62 @@ export function storedProblems(stored: ObjectContract, reader: ObjectContract): 
   return found.map(({ path, message }) => at(path, message));
 }
 
-/** Checks whether the old version can read the new version's schemas. */
+/** Why a version cannot rewrite the objects of a later one without losing something; undefined if it can. */
+export function carryProblem(contract: ContractJson, older: ObjectContract, newer: ObjectContract): string | undefined {
+  const [field] = unknownFields(older, newer);
+  if (field === undefined) return undefined;
+  if (!contract.keepsUnknownFields)
+    return `it was bundled by a release that drops the field ${field}; deploy its source again under a higher version number`;
+  if (older.version === newer.version) return undefined;
+  // An object that has such a field stays in the later schema, so what the older version writes must fit that.
+  const removed = unknownFields(newer, older).map((name) => `${name} is removed`);
+  const narrowed = narrowings(older.schema, withoutFields(newer.schema, unknownFields(older, newer)));
+  const [misfit] = [...removed, ...narrowed.map(({ path, message }) => at(path, message))];
+  return (
+    misfit &&
+    `it would have to keep the field ${field} in schema ${newer.version}, which does not allow all that it writes: ${misfit}`
+  );
+}
+
+/** The paths of the outermost fields that only the second declaration has. */
+export function unknownFields(reader: ObjectContract, writer: ObjectContract): string[] {
+  const known = declaredFields(reader.schema);
+  const unknown = [...declaredFields(writer.schema).keys()].filter((name) => !known.has(name));
+  return unknown.filter((name) => !unknown.some((outer) => name.startsWith(`${outer}/`)));
+}
+
+function withoutFields(schema: JsonSchema, names: readonly string[]): JsonSchema {
+  if (!schema.properties) return schema;
+  const properties = Object.entries(schema.properties).filter(([name]) => !names.includes(name));
+  const required = ((schema.required ?? []) as string[]).filter((name) => !names.includes(name));
+  return { ...schema, properties: Object.fromEntries(properties), required };
+}
+
+/** Checks whether the old version can read and rewrite objects in the new version's schemas. */
 function compareBack(before: ContractJson, after: ContractJson): ContractComparison["rollback"] {
   const unreadable: string[] = [];
-  const lost: string[] = [];
+  const kept: string[] = [];
+  const inArrays: string[] = [];
   for (const object of Object.values(before.objects)) {
     const next = Object.hasOwn(after.objects, object.type) ? after.objects[object.type] : undefined;
     if (!next || isSameSchema(object.schema, next.schema)) continue;
-    const { rest, added } =
-      object.version === next.version
-        ? withoutAddedFields(object.schema, next.schema)
-        : { rest: next.schema, added: [] };
-    if (added.length > 0 && !before.dropsUnknownFields)
-      unreadable.push(`${object.type}/${added[0]}: a bundle of an earlier release cannot skip this field`);
+    const rest = object.version === next.version ? withoutAddedFields(object.schema, next.schema).rest : next.schema;
     const [first] = readableBy(object.schema, rest);
+    const problem = isReserved(object.type) ? undefined : carryProblem(before, object, next);
     if (first) unreadable.push(`${object.type}${first.path}: ${first.message}`);
-    for (const field of [...added, ...fieldsLost(object.schema, rest)]) lost.push(`${object.type}/${field}`);
+    else if (problem) unreadable.push(`${object.type}: ${problem}`);
+    const declared = declaredFields(next.schema);
+    for (const field of isReserved(object.type) ? [] : unknownFields(object, next))
+      (declared.get(field)?.isInArray ? inArrays : kept).push(`${object.type}/${field}`);
   }
+  const older = `Version ${before.version}`;
   if (unreadable.length > 0) {
-    const sentence = `Version ${before.version} cannot read what version ${after.version} writes (${unreadable.join("; ")}): rollback is impossible after the first such write.`;
+    const sentence = `${older} cannot read or keep what version ${after.version} writes (${unreadable.join("; ")}): rollback is impossible after the first such write.`;
     return { isPossible: false, sentence };
   }
-  if (lost.length === 0) return { isPossible: true, sentence: "" };
-  const sentence = `Version ${before.version} does not know ${lost.join(", ")}: after a rollback, that data is lost from every object it rewrites.`;
-  return { isPossible: true, sentence };
+  const sentences = [
+    kept.length > 0 && `${older} does not know ${kept.join(", ")}: after a rollback, it leaves that data as it is.`,
+    inArrays.length > 0 && `An object that has ${inArrays.join(" or ")} prevents a rollback, which could lose it.`,
+  ];
+  return { isPossible: true, sentence: sentences.filter(Boolean).join(" ") };
 }

@@ -116,7 +116,7 @@ export function compileContract(written: ContractDefinition): Result<ContractJso
   // The genesis is laid out without these choices, so that every release compiles the same initial pages.
   const layout = Object.values(objects).some(({ indexes }) => indexes) ? { compactIndexes: true } : {};
   if (problems.length > 0) return fail(problems);
-  return ok(withUncounted({ ...withUsers, ...http, ...effects, ...layout, genesis }));
+  return ok(withUncounted({ ...withUsers, ...http, ...effects, ...layout, genesis, keepsUnknownFields: true }));
 }
 
 /** Only built-in features may define or access what begins with `$`. */

@@ -32,6 +32,11 @@ export type CollationName = "plain" | "time" | "zoned-time";
 export interface DistinctContract {
   readonly index: string;
   readonly limit: number;
+  readonly after?: string;
+  /** More values than `limit` are an error. */
+  readonly whole?: true;
+  /** The author wants only the first values. */
+  readonly truncate?: true;
   /** Absent in older bundles, which return index keys (data/indexes/legacy-scan.ts). */
   readonly exact?: true;
 }
@@ -56,6 +61,10 @@ export interface QueryContract extends QueryOrder {
   /** The bounds that do not match themselves. */
   readonly exclusive?: { readonly min: boolean; readonly max: boolean };
   readonly count?: boolean;
+  /** It asks for no page, so it gets all rows or fails. */
+  readonly whole?: true;
+  /** A count within bounds fails at its limit. Absent in older bundles, whose workers stop counting there. */
+  readonly exactCount?: true;
 }
 
 /** Objects with equal `by` fields form a group, sorted by the `order` fields (`-field`: descending) and then by key. */
@@ -247,8 +256,8 @@ export interface ContractJson {
   readonly derivesInTestThread?: boolean;
   /** Added by the bundler: the workers in this bundle can build indexes, and use those that were built. */
   readonly buildsIndexes?: boolean;
-  /** Added by the bundler: the workers in this bundle can read objects to which a later version added optional fields. */
-  readonly dropsUnknownFields?: boolean;
+  /** Its writes keep the fields that a later version has added. Absent in older bundles, whose tests reject such fields. */
+  readonly keepsUnknownFields?: boolean;
   /** Added by the bundler: the workers in this bundle can report and verify conflicts, limits and bugs of trusted code. */
   readonly verifiesFailures?: boolean;
   /** Added by the bundler: the operations that have a `change` and no handler. */
@@ -264,6 +273,8 @@ export interface ContractJson {
     /** The functions that are async or use promises. */
     readonly asynchronous: readonly { readonly file: string; readonly name: string }[];
   };
+  /** Added by the bundler: the invariants across objects whose counters are wrong in the genesis. */
+  readonly miscountedGenesis?: readonly string[];
   /** In a bundle that the manager derived: the hash of the uploaded one (ADR 0046). */
   readonly source?: string;
   /** Only in the bundle that carries out a change of indexes: the number of that build. */

@@ -99,6 +99,8 @@ export interface AccessDefinition {
   /** Also total these fields over all rows that match. The index must list them under `sum`. */
   readonly sum?: readonly string[];
   readonly field?: string;
+  /** With `distinct` and `limit`, instead of `after`: the first values are enough. */
+  readonly truncate?: boolean;
   /** Default false. */
   readonly complete?: boolean;
 }

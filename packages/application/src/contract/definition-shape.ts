@@ -52,6 +52,7 @@ const accessEntry = z
     below: filterValue,
     count: z.boolean(),
     field: text,
+    truncate: z.boolean(),
   })
   .partial();
 

@@ -34,7 +34,7 @@ export function compareRoutes(
   if (!route.verify && after.route.verify) consent(where, "route", "requests without a signature would be refused");
   else if (route.verify?.secret !== after.route.verify?.secret || route.verify?.scheme !== after.route.verify?.scheme)
     problem(where, "route", "the scheme and secret of verify cannot change; add an operation with another route");
-  else if ((route.verify?.identifyBy ?? "body") !== (after.route.verify?.identifyBy ?? "body"))
+  else if ((route.verify?.identifyBy ?? "delivery") !== (after.route.verify?.identifyBy ?? "delivery"))
     note(where, "route", "verify.identifyBy changed; an earlier event runs again if it is redelivered");
   const old = routeFields(route, before.input);
   const next = routeFields(after.route, after.input);

@@ -49,8 +49,8 @@ export interface RouteVerification {
   /** How far the signed timestamp may be from the regulator's clock. Default 300. */
   readonly toleranceSeconds?: number;
   /**
-   * Only for `github`, which signs no ID. With `body`, the default, two events with equal bodies count as one. With `delivery`
-   * they differ by `X-GitHub-Delivery`, but whoever has captured a request can replay it under another ID.
+   * Only for `github`, which signs no ID. With `delivery`, the default, events differ by `X-GitHub-Delivery`. With `body`, a
+   * captured request cannot be replayed under another ID, but an event with the body of an earlier one is dropped.
    */
   readonly identifyBy?: "body" | "delivery";
 }

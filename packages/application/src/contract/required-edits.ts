@@ -3,6 +3,8 @@
  * deployed. If it is deployed already, it keeps serving, and an incident lists the edits. So each rule reads only the bundled
  * contract, which may come from an earlier release, and its message shows the edit.
  */
+import { unsafeQueries } from "../data/queries/unsafe-queries.ts";
+import { genesisCounterProblems } from "../invariants/counters.ts";
 import { unnamedInternalFields } from "../policies/internal-fields.ts";
 import { missingPolicies } from "../policies/reach.ts";
 import { ruleEdits } from "../policies/rule-edits.ts";
@@ -13,6 +15,8 @@ const RULES: readonly ((contract: ContractJson) => ContractProblem[])[] = [
   missingPolicies,
   unnamedInternalFields,
   ruleEdits,
+  unsafeQueries,
+  genesisCounterProblems,
 ];
 
 export const requiredEdits = (contract: ContractJson): ContractProblem[] => RULES.flatMap((rule) => rule(contract));

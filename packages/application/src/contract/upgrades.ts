@@ -1,7 +1,7 @@
 /**
  * Upgrades objects from an older schema when they are read; the stored bytes do not change. Testers run the steps
  * of acceptance.ts themselves, so that a compromised execution server cannot decide what an old
- * object means. An older version reads newer objects by dropping unknown fields; the compatibility check reports
+ * object means. An older version reads newer objects without their unknown fields; the compatibility check reports
  * whether that is safe.
  */
 

@@ -16,7 +16,7 @@ import { collationOf } from "./indexes/collation.ts";
 import { orderPath } from "./indexes/index-entries.ts";
 import { typeOfObject } from "./names.ts";
 import { parseExpression } from "./plan.ts";
-import { findIndex } from "./query.ts";
+import { countsRange, findIndex, isPaged } from "./query.ts";
 
 type Objects = Readonly<Record<string, ObjectContract>>;
 
@@ -42,7 +42,7 @@ const KEYS_BY_KIND = {
     "mode",
     "complete",
   ],
-  distinct: ["field", "limit"],
+  distinct: ["field", "limit", "after", "truncate"],
 } as const;
 type Kind = keyof typeof KEYS_BY_KIND;
 
@@ -204,10 +204,9 @@ class EntryCompiler {
       this.#report("sum totals whole groups, so it cannot be combined with min or max, or with above or below");
     this.#requireExisting(entry.mode);
     const orders = entry.orders && Object.fromEntries(choices);
-    return [
-      { query: { where, ...order, sort, orders, limit, offset, after, min, max, exclusive, count, sum } },
-      listOf(type.schema),
-    ];
+    const query = { where, ...order, sort, orders, limit, offset, after, min, max, exclusive, count, sum };
+    const [whole, exactCount] = [!isPaged(query) || undefined, countsRange(query) || undefined];
+    return [{ query: { ...query, whole, exactCount } }, listOf(type.schema)];
   }
 
   /** Checks that the query can run in this order, whichever of its optional filters are present. */
@@ -251,7 +250,8 @@ class EntryCompiler {
       this.#report(`sort: ${sort} must allow only the names in orders, as z.enum(${JSON.stringify(names)}) does`);
   }
 
-  distinct({ field = "", limit }: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {
+  distinct(entry: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {
+    const { field = "", limit, after } = entry;
     const [index = ""] =
       Object.entries(type.indexes ?? {}).find(([, { by, exclusion }]) => !exclusion && by[0] === field) ?? [];
     if (index === "") this.#report(`distinct needs an index of ${type.type} whose first "by" field is "${field}"`);
@@ -259,7 +259,11 @@ class EntryCompiler {
     else this.#paging("limit", limit, LIMITS.queryRowsMax);
     const found = objectField(type.schema, field);
     const schema = found.ok ? (itemsOf(found.value.schema) ?? found.value.schema) : {};
-    return [{ distinct: { index, limit: Number(limit ?? LIMITS.queryRowsDefault), exact: true } }, listOf(schema)];
+    this.#fromInput("after", after);
+    const truncate = entry.truncate || undefined;
+    const whole = (limit ?? after ?? truncate) === undefined || undefined;
+    const most = Number(limit ?? (whole ? LIMITS.queryRowsMax : LIMITS.queryRowsDefault));
+    return [{ distinct: { index, limit: most, exact: true, after, whole, truncate } }, listOf(schema)];
   }
 
   /** Lookups are read before the operation runs, so the fields that select them must be known by then. */

@@ -44,7 +44,9 @@ type ResultOf<Contract extends ContractDefinition, Entry> = Entry extends { read
       ? Shown<Contract, Type, Entry> | null
       : Shown<Contract, Type, Entry>[]
     : Entry extends { readonly distinct: infer Type; readonly field: infer Field }
-      ? (Field extends keyof Row<Contract, Type> ? ItemOf<Row<Contract, Type>[Field]> : unknown)[]
+      ? (Field extends keyof Row<Contract, Type> ? ItemOf<Row<Contract, Type>[Field]> : unknown)[] & {
+          readonly next: string | null;
+        }
       : Entry extends { readonly object: `${infer Type}/${infer Key}` }
         ? Key extends `${string}[]${string}`
           ? Shown<Contract, Type, Entry>[]

@@ -2,42 +2,62 @@
 import type { DistinctContract, ObjectContract } from "../contract/contract-json.ts";
 import { itemsOf } from "../contract/schema/schema-path.ts";
 import { objectField } from "./compile-indexes.ts";
+import { encodeCursor } from "./cursor.ts";
 import { keySpan, sortKey } from "./indexes/collation.ts";
 import { compareScalars, fieldValue, groupValue, isHashed, orderValue, type Scalar } from "./indexes/index-entries.ts";
 import { asPage, ROOT } from "./indexes/index-tree.ts";
 import { indexedRow, recordsOf } from "./indexes/stored-names.ts";
 import { treeName } from "./names.ts";
-import type { ObjectReader } from "./object-reader.ts";
+import { LimitExceeded, type ObjectReader } from "./object-reader.ts";
 
 /** Column values of an index, each with the key of one row that has it. */
 type Holders = Map<Scalar, Scalar>;
 
-/** The first `limit` values, ascending; undefined when objects are missing. */
+interface DistinctPage {
+  readonly values: Scalar[];
+  readonly next: string | null;
+}
+
+/**
+ * The first `limit` values, ascending; undefined when objects are missing.
+ * @param after the last value of the previous page, as the index stores it
+ */
 export function runDistinct(
   reader: ObjectReader,
   type: ObjectContract,
-  { index, limit }: DistinctContract,
-): Scalar[] | undefined {
-  if (limit === 0) return [];
+  { index, limit, whole, truncate, after: cursorField }: DistinctContract,
+  after?: Scalar,
+): DistinctPage | undefined {
+  if (limit === 0) return { values: [], next: null };
   const field = type.indexes?.[index]?.by[0] ?? "";
   const schema = objectField(type.schema, field);
-  const isArray = schema.ok && itemsOf(schema.value.schema) !== undefined;
-  const holders = scanHolders(reader, treeName(type.type, index), limit, isArray);
-  if (!holders) return undefined;
-  const last = lastKey(holders, limit);
-  const values = [...holders]
-    .filter(([stored]) => compareScalars(prefixKey(stored), last) <= 0)
-    .map(([stored, key]) => {
-      if (!isHashed(stored)) return stored;
-      const row = indexedRow(reader, { type: type.type, records: recordsOf(type, index) }, String(key));
-      return row === undefined ? undefined : valueIn(row, field, stored);
-    });
+  const skipsNull = schema.ok && itemsOf(schema.value.schema) !== undefined;
+  // One more shows whether any remain. The workers of a bundle that has none of these options do not read it.
+  const wanted = limit + (whole || truncate || cursorField ? 1 : 0);
+  const from = after === undefined ? undefined : prefixKey(after);
+  const found = scanHolders(reader, treeName(type.type, index), { wanted, skipsNull, from });
+  if (!found) return undefined;
+  const last = lastKey(found.holders, wanted);
+  const candidates = [
+    ...found.ties,
+    ...[...found.holders].filter(([each]) => compareScalars(prefixKey(each), last) <= 0),
+  ];
+  const values = candidates.map(([stored, key]) => {
+    if (!isHashed(stored)) return stored;
+    const row = indexedRow(reader, { type: type.type, records: recordsOf(type, index) }, String(key));
+    return row === undefined ? undefined : valueIn(row, field, stored);
+  });
   if (values.includes(undefined)) return undefined;
-  return (values as Scalar[])
-    .map((value) => ({ value, key: sortKey("plain", value) }))
-    .sort((left, right) => compareScalars(left.key, right.key))
-    .slice(0, limit)
-    .map(({ value }) => value);
+  const keyed = (values as Scalar[]).map((value) => ({ value, key: sortKey("plain", value) }));
+  // If a long value of a cursor is gone, those that begin like it may repeat, but none is skipped.
+  const start = keyed[candidates.findIndex(([stored]) => stored === after)]?.key ?? from;
+  const rest = keyed
+    .filter(({ key }) => start === undefined || compareScalars(key, start) > 0)
+    .sort((left, right) => compareScalars(left.key, right.key));
+  const page = rest.slice(0, limit).map(({ value }) => value);
+  if (rest.length <= limit) return { values: page, next: null };
+  if (whole) throw new LimitExceeded(`${field} of ${type.type} has more than ${limit} different values`);
+  return { values: page, next: encodeCursor([groupValue(page.at(-1))]) };
 }
 
 const prefixKey = (stored: Scalar): Scalar => sortKey("plain", orderValue(stored));
@@ -55,20 +75,30 @@ function valueIn(row: unknown, field: string, stored: string): string {
   return value as string;
 }
 
-/** An array that is null or absent has an entry, but no item. */
-function scanHolders(reader: ObjectReader, tree: string, wanted: number, skipsNull: boolean): Holders | undefined {
-  const holders: Holders = new Map();
+interface Scan {
+  readonly wanted: number;
+  /** An array that is null or absent has an entry, but no item. */
+  readonly skipsNull: boolean;
+  /** The values that have this prefix are `ties`, and the wanted ones follow them. */
+  readonly from: Scalar | undefined;
+}
+
+function scanHolders(reader: ObjectReader, tree: string, { wanted, skipsNull, from: start }: Scan) {
+  const [holders, ties]: [Holders, Holders] = [new Map(), new Map()];
   let missing = 0;
   let last: Scalar | undefined;
   const add = (stored: Scalar, key: Scalar): void => {
-    if (!holders.has(stored) && !(skipsNull && stored === null)) holders.set(stored, key);
+    const side = start === undefined ? 1 : compareScalars(prefixKey(stored), start);
+    const into = side > 0 ? holders : ties;
+    if (side >= 0 && !into.has(stored) && !(skipsNull && stored === null)) into.set(stored, key);
   };
   // Stored order is not the order of the values, so a later page can still hold one of the first.
   const isNeeded = (low: Scalar | undefined, high: Scalar | undefined): boolean => {
+    const [least, greatest] = keySpan("plain", low && orderValue(low), high && orderValue(high));
+    if (start !== undefined && compareScalars(greatest, start) < 0) return false;
     if (holders.size + missing < wanted) return true;
     if (missing > 0 && last === undefined) return false;
     if (last === undefined) last = lastKey(holders, wanted);
-    const [least] = keySpan("plain", low && orderValue(low), high && orderValue(high));
     return compareScalars(least, last) <= 0;
   };
   const visit = (id: number, height: number | undefined, from: Scalar | undefined, to: Scalar | undefined): void => {
@@ -84,10 +114,10 @@ function scanHolders(reader: ObjectReader, tree: string, wanted: number, skipsNu
       const [low, high] = [separators[at], separators[at + 1]];
       if (!isNeeded(low, high)) continue;
       // No page is empty, so one between two equal values holds that value and no other. Only a leaf names a row that exists.
-      if (low !== undefined && low === high && (!isHashed(low) || holders.has(low))) add(low, null);
+      if (low !== undefined && low === high && (!isHashed(low) || holders.has(low) || ties.has(low))) add(low, null);
       else visit(child, own - 1, low, high);
     }
   };
   visit(ROOT, undefined, undefined, undefined);
-  return missing > 0 ? undefined : holders;
+  return missing > 0 ? undefined : { holders, ties };
 }

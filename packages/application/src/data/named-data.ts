@@ -10,7 +10,7 @@ export function namedData(results: ReadonlyMap<string, StepResult>, read: (objec
   const data: Record<string, unknown> = {};
   for (const [name, result] of results) {
     if (result.kind === "values") {
-      data[name] = [...result.values];
+      data[name] = Object.assign([...result.values], { next: result.next });
       continue;
     }
     const rows = result.objects.flatMap((object) => {

@@ -47,7 +47,7 @@ export const NOTHING_LINKED: Reach = { object: "$none/", mode: "read", prefix: "
 
 const plans = new WeakMap<OperationContract, Plan>();
 
-export function planOf(contract: ContractJson, operation: OperationContract): Plan {
+export function planOf(contract: Pick<ContractJson, "objects">, operation: OperationContract): Plan {
   let plan = plans.get(operation);
   if (!plan) {
     const results = new Set(operation.access.flatMap(({ as }) => as ?? []));
@@ -60,7 +60,12 @@ export function planOf(contract: ContractJson, operation: OperationContract): Pl
   return plan;
 }
 
-function stepOf(contract: ContractJson, entry: AccessTemplate, results: ReadonlySet<string>, isChecked: boolean): Step {
+function stepOf(
+  contract: Pick<ContractJson, "objects">,
+  entry: AccessTemplate,
+  results: ReadonlySet<string>,
+  isChecked: boolean,
+): Step {
   const { find, query, distinct, listed } = entry;
   const parsed = find || query || distinct || listed ? undefined : parseTemplate(entry.object);
   const type = contract.objects[typeOfObject(entry.object)];
@@ -81,7 +86,7 @@ function stepOf(contract: ContractJson, entry: AccessTemplate, results: Readonly
       sort: parseExpression(query?.sort),
       limit: parseExpression(query?.limit),
       offset: parseExpression(query?.offset),
-      after: parseExpression(query?.after),
+      after: parseExpression((query ?? distinct)?.after),
       min: parseExpression(query?.min),
       max: parseExpression(query?.max),
     },

@@ -26,6 +26,7 @@ export interface Query extends Paging {
   readonly max: unknown;
   readonly exclusive?: QueryContract["exclusive"];
   readonly count: boolean;
+  readonly exactCount?: boolean | undefined;
   readonly sum?: readonly string[] | undefined;
 }
 
@@ -35,6 +36,14 @@ export interface QueryPage {
   readonly sums?: Readonly<Record<string, number>>;
   readonly next: string | null;
 }
+
+/** Whether its author has asked for a part of the rows, or for a total that shows how many there are. */
+export const isPaged = ({ limit, offset, after, count, sum }: QueryContract): boolean =>
+  count === true || (limit ?? offset ?? after ?? sum) !== undefined;
+
+/** Such a count is not stored, so it reads the index. */
+export const countsRange = ({ count, min, max }: Partial<Pick<Query, "count" | "min" | "max">>): boolean =>
+  count === true && (min !== undefined || max !== undefined);
 
 /** The first index that is grouped by exactly these fields, has this order, or any if none is given, and keeps these sums. */
 export function findIndex(
@@ -64,8 +73,10 @@ export function runQuery(reader: ObjectReader, type: ObjectContract, query: Quer
     ? sortedRows(reader, { type: type.type, records: recordsOf(type, name), name, index, collations, groups }, query)
     : legacyRows(reader, treeName(type.type, name), index, groups, query);
   const page = rows.page();
-  if (query.count && (query.min !== undefined || query.max !== undefined)) {
-    const count = rows.count(LIMITS.queryOffsetMax);
+  if (countsRange(query)) {
+    const count = rows.count(LIMITS.queryOffsetMax + (query.exactCount ? 1 : 0));
+    if (count !== undefined && count > LIMITS.queryOffsetMax)
+      throw new LimitExceeded(`a count within bounds covers more than ${LIMITS.queryOffsetMax} ${type.type} objects`);
     return page && count !== undefined ? { ...page, count } : undefined;
   }
   const totals = query.count || query.sum ? groups.map((group) => reader.get(countName(type.type, name, group))) : [];

@@ -11,7 +11,7 @@ import { PolicyScopeBuilder } from "../policies/policy-scope.ts";
 import type { PolicyScope } from "../policies/types.ts";
 import { decodeCursor } from "./cursor.ts";
 import { runDistinct } from "./distinct.ts";
-import type { Scalar } from "./indexes/index-entries.ts";
+import type { Entry, Scalar } from "./indexes/index-entries.ts";
 import { type DataFailure, failureOf } from "./indexes/index-writes.ts";
 import { scanDistinct } from "./indexes/legacy-scan.ts";
 import type { QueryCache } from "./indexes/query-cache.ts";
@@ -49,7 +49,7 @@ export type StepResult =
       readonly sums?: Readonly<Record<string, number>>;
       readonly next: string | null;
     }
-  | { readonly kind: "values"; readonly values: readonly Scalar[] };
+  | { readonly kind: "values"; readonly values: readonly Scalar[]; readonly next: string | null };
 
 export interface Scope {
   readonly kind: "scope";
@@ -151,6 +151,7 @@ class Resolver {
     if (step.entry.as !== undefined) this.#named.set(step.entry.as, "pending");
     if (!this.#applies(step)) return;
     if (step.entry.query) this.#paging(step);
+    if (step.entry.distinct) this.#cursor(step, 1);
     const found = step.entry.listed ? listedIn(this.#input, step) : step.template && this.#objects(step, step.template);
     if (typeof found === "object" && found.kind !== "values") for (const each of found.objects) this.#grant(step, each);
     if (this.access.size > LIMITS.objectsPerRequestMax) throw new LimitExceeded();
@@ -182,10 +183,10 @@ class Resolver {
     if (entry.distinct) {
       const { index, limit, exact } = entry.distinct;
       this.#policy?.addTotal(step, []);
-      const values = exact
-        ? runDistinct(reader, type, entry.distinct)
-        : scanDistinct(reader, treeName(type.type, index), limit);
-      return values ? { kind: "values", values } : "pending";
+      const found = exact
+        ? runDistinct(reader, type, entry.distinct, this.#cursor(step, 1)?.[0])
+        : { values: scanDistinct(reader, treeName(type.type, index), limit), next: null };
+      return found?.values ? { kind: "values", values: found.values, next: found.next } : "pending";
     }
     const where = new Map<string, readonly unknown[]>();
     for (const [field, expression] of step.where) {
@@ -210,13 +211,15 @@ class Resolver {
     const bounds = [this.#select(step.expressions.min), this.#select(step.expressions.max)];
     if (bounds.includes("pending")) return "pending";
     const [min, max] = bounds.map((bound) => (isKnown(bound) ? (bound[0] ?? undefined) : undefined));
-    const { count = false, sum, exclusive } = step.entry.query ?? {};
+    const { count = false, sum, exclusive, whole, exactCount } = step.entry.query ?? {};
     const { order, collations } = this.#order(step);
     // Only an absent input drops a bound. One that is null, or refers to nothing, matches nothing.
     if (collations && bounds.some((bound) => isKnown(bound) && (bound[0] ?? null) === null)) return emptyResult(step);
-    const query = { ...this.#paging(step), where, order, collations, min, max, exclusive, count, sum };
+    const query = { ...this.#paging(step), where, order, collations, min, max, exclusive, count, exactCount, sum };
     const run = (): PageResult | undefined => {
       const page = runQuery(reader, step.type, query);
+      if (whole && page?.next)
+        throw new LimitExceeded(`a query without a limit matches more than ${query.limit} ${step.type.type} objects`);
       const objects = page?.keys.map((key) => `${step.type.type}/${key}`) ?? [];
       return (
         page && { kind: "page", objects, count: page.count, next: page.next, ...(page.sums && { sums: page.sums }) }
@@ -224,7 +227,7 @@ class Resolver {
     };
     // Few requests share a cursor.
     if (!this.#queries || query.after) return run() ?? "pending";
-    return this.#queries.of(JSON.stringify([step.type.type, query, [...where]]), reader, run) ?? "pending";
+    return this.#queries.of(JSON.stringify([step.type.type, query, whole, [...where]]), reader, run) ?? "pending";
   }
 
   #objects({ type }: Step, template: Template): StepResult | Unknown {
@@ -260,12 +263,17 @@ class Resolver {
         return value;
       throw new InvalidInput(stepsOf(expression), `integer from 0 to ${max}`, value);
     };
-    const cursor = this.#single(expressions.after);
-    const after = decodeCursor(cursor, this.#order(step).order.length + 1);
-    if (cursor !== undefined && !after)
-      throw new InvalidInput(stepsOf(expressions.after), "the cursor of an earlier page", cursor);
-    const limit = integer(expressions.limit, LIMITS.queryRowsMax) ?? LIMITS.queryRowsDefault;
+    const after = this.#cursor(step, this.#order(step).order.length + 1);
+    const unstated = step.entry.query?.whole ? LIMITS.queryRowsMax : LIMITS.queryRowsDefault;
+    const limit = integer(expressions.limit, LIMITS.queryRowsMax) ?? unstated;
     return { limit, offset: integer(expressions.offset, LIMITS.queryOffsetMax) ?? 0, after };
+  }
+
+  #cursor({ expressions }: Step, columns: number): Entry | undefined {
+    const cursor = this.#single(expressions.after);
+    const after = decodeCursor(cursor, columns);
+    if (cursor === undefined || after) return after;
+    throw new InvalidInput(stepsOf(expressions.after), "the cursor of an earlier page", cursor);
   }
 
   /** Undefined for a value that is absent or null. */
@@ -321,7 +329,7 @@ function listedIn(input: unknown, { type }: Step): StepResult {
 
 function emptyResult(step: Step): StepResult {
   const { entry, template } = step;
-  if (entry.distinct) return { kind: "values", values: [] };
+  if (entry.distinct) return { kind: "values", values: [], next: null };
   if (!entry.query) return { kind: (template ? isMany(template) : findsMany(step)) ? "many" : "one", objects: [] };
   const { count, sum } = entry.query;
   const sums = sum && { sums: Object.fromEntries(sum.map((field) => [field, 0])) };

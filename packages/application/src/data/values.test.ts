@@ -64,6 +64,70 @@ test("distinct returns long values whole, and may fetch the rows that hold them"
   });
 });
 
+describe("an answer is whole or an error", () => {
+  const numbered = (count: number): Row[] =>
+    Array.from({ length: count }, (_, at) => ({ id: `r${at}`, due: at, tags: [`t${at}`] }));
+
+  test.each<AccessDefinition>([
+    { query: "row", order: ["due"] },
+    { distinct: "row", field: "tags" },
+  ])("%j, which has no limit", async (entry) => {
+    const kit = kitWith(numbered(500), entry);
+    expect((await ask(kit)).found).toHaveLength(500);
+    kit.put("row/more", { id: "more", tags: ["more"] });
+    await expect(ask(kit)).rejects.toThrow("more than 500");
+  });
+
+  test("a count within bounds", () => {
+    const { contract } = kitWith([], { query: "row", order: ["due"], min: "{to}", limit: 0, count: true });
+    // The pages are laid out here, since writing 10 001 rows would take seconds.
+    const pages: object[] = [{}];
+    const pageOf = (first: number, end: number, height: number): object => {
+      const starts: number[] = [];
+      for (let at = first; at < Math.min(end, 10_001); at += 32 ** height) starts.push(at);
+      const entries = starts.map((at) => [at, `r${at}`]);
+      if (height === 0) return { entries };
+      const children = starts.map((at) => pages.push(pageOf(at, at + 32 ** height, height - 1)) - 1);
+      return { entries: entries.slice(1), children, height };
+    };
+    pages[0] = pageOf(0, 10_001, 2);
+    const read = (name: string) => pages[Number(name.split("/").at(-1))];
+    const from = (to: number) => {
+      const request = { contract, operation: contract.operations.ask as OperationContract, input: { to } };
+      const scope = resolveScope(request, factsOfTicket({ principal: "", now: 0, seed: "" }), read);
+      return scope.kind === "scope" ? scope.results.get("found") : scope;
+    };
+    expect(from(1)).toMatchObject({ count: 10_000 });
+    expect(from(0)).toMatchObject({ check: "limit", detail: expect.stringContaining("more than 10000 row") });
+  });
+});
+
+test.each([1, 7, 40])("distinct has pages of %i values that follow each other", async (limit) => {
+  const long = (end: string | number): string => `${"m".repeat(128)}${end}`;
+  const tags = [
+    "",
+    "é",
+    "\uffff",
+    party,
+    `${party}a`,
+    long(""),
+    ...Array.from({ length: 60 }, (_, at) => [`t${at}`, `a${at}`]).flat(),
+    ...[1, 2, 3, 4, 5].map(long),
+  ];
+  const rows = [...tags, ...Array(70).fill(long(3)), ...Array(70).fill("t3")].map((tag, at) => ({
+    id: `r${at}`,
+    tags: [tag],
+  }));
+  const kit = kitWith(rows, { distinct: "row", field: "tags", limit, after: "{cursor}" });
+  const seen: string[] = [];
+  for (let cursor: string | null | undefined; cursor !== null; ) {
+    const { found, next } = await ask(kit, { cursor });
+    seen.push(...found);
+    cursor = next;
+  }
+  expect(seen).toEqual(tags.sort((one, other) => Buffer.compare(Buffer.from(one), Buffer.from(other))));
+});
+
 describe("null", () => {
   const rows = [{ id: "expired", due: 1 }, { id: "later", due: 9 }, { id: "never", due: null }, { id: "unset" }];
 

@@ -23,6 +23,10 @@ const RESERVED_HEADER =
 export const keyHeaderOf = ({ idempotencyHeader = "Idempotency-Key" }: CallOptions): string | null =>
   idempotencyHeader?.toLowerCase() ?? null;
 
+/** Whether the contract says that the provider recognises a repeat by its key. Sending a key does not prove that. */
+export const isRepeatable = ({ idempotencyHeader, keyLifetimeSeconds }: CallOptions): boolean =>
+  idempotencyHeader === undefined ? keyLifetimeSeconds !== undefined : idempotencyHeader !== null;
+
 const parametersOf = (path: string): string[] => [...path.matchAll(PARAMETER)].map(([, name = ""]) => name);
 
 /** A placeholder without a value is left out. */

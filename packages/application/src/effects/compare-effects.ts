@@ -23,6 +23,6 @@ export function compareEffects(before: ContractJson, after: ContractJson, proble
     else if ((kind === "webhook" || kind === "call") && narrowings(payload, next.payload).length > 0)
       note(where, "payload", "changed; existing outbox entries are delivered with their old payload");
     if (call && next?.call && (call.path !== next.call.path || keyHeaderOf(call) !== keyHeaderOf(next.call)))
-      note(where, "", "has another path or idempotency header; the provider may not recognise a pending call's repeat");
+      note(where, "", "has another path or idempotency header, so an attempted call waits for an operator");
   }
 }

@@ -44,7 +44,10 @@ export interface CallOptions {
   readonly body?: Readonly<Record<string, unknown>>;
   /** Sent with every request. Execution servers can read them, so they are no place for a credential. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** Default `Idempotency-Key`. Null for a provider without such keys, which gets one automatic attempt. */
+  /**
+   * The header by which the provider recognises a repeat. Without it, a request that may have been carried out is not repeated.
+   * Null: the request has no key, and gets one automatic attempt.
+   */
   readonly idempotencyHeader?: string | null;
   /** How long the provider remembers a key. Later, only an operator can repeat a request. Default: a day. */
   readonly keyLifetimeSeconds?: number;

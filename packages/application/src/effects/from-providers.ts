@@ -38,7 +38,7 @@ export function readResponse({ response }: CallContract, status: number, body: u
  */
 export function receiptOf(
   contract: ContractJson,
-  { name, operation = "", scheme }: EffectContract,
+  { name, operation = "" }: EffectContract,
   eventId: string,
   event: unknown,
 ): Result<Omit<OutboxInput<"$outbox-receive">, "nonce">, string> {
@@ -46,6 +46,6 @@ export function receiptOf(
   const excess = excessIn(payload);
   if (excess !== undefined) return fail(excess);
   const id = nameHash(`${name} ${eventId}`).slice(0, 32);
-  const isByBody = scheme === "github" && contract.operations[operation]?.route?.verify?.identifyBy !== "delivery";
+  const isByBody = contract.operations[operation]?.route?.verify?.identifyBy === "body";
   return ok({ id, name, payload, keepMs: isByBody ? EFFECT_LIMITS.atMax : RECEIPT_MS });
 }

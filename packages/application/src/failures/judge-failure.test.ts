@@ -121,7 +121,7 @@ async function run(operation: string, input: object) {
     describe: String,
     hasOwnUpgrades: false,
   });
-  const { reply, writes } = storedOutput(contract, operation, decided);
+  const { reply, writes } = storedOutput(contract, operation, decided, () => null);
   const reads = new Set([...decided.reads, ...writes.map(({ object }) => object)]);
   const read = (object: string) => {
     reads.add(object);

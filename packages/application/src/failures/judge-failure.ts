@@ -29,7 +29,7 @@ import { type Scope, visibleObjectsOf } from "../data/scope.ts";
 import { StoredData } from "../data/stored-data.ts";
 import { needsHandler } from "../execution/handler-run.ts";
 import { type OperationResult, OperationSteps } from "../execution/operation-steps.ts";
-import { storedOutput } from "../execution/stored-output.ts";
+import { storedOutput, withoutCarriedFields } from "../execution/stored-output.ts";
 import { checkInvariants } from "../invariants/check-values.ts";
 import { checkPolicies } from "../policies/check-policies.ts";
 import { normalizedInput } from "../rules/contract-readers.ts";
@@ -138,8 +138,8 @@ function runTrustedCode(question: Question, scope: Scope, hasRun: boolean): Oper
   return runTrusted(new OperationSteps(request, scope, async (object) => before.get(object)), before, NO_DETAIL);
 }
 
-function asSent({ application, operation }: Question, result: OperationResult): WantedResult {
-  const { reply, writes } = storedOutput(application.contract, operation.name, result);
+function asSent({ application, operation, read }: Question, result: OperationResult): WantedResult {
+  const { reply, writes } = storedOutput(application.contract, operation.name, result, read);
   return { reply: `{"body":${reply.body},"status":${reply.status}}`, writes };
 }
 
@@ -161,7 +161,11 @@ function judgeWanted(question: Question, scope: Scope | undefined, wanted: Wante
   const before = (object: string): string | null => (hidden.has(object) ? null : (read(object) ?? null));
   const record = recordOf(question, {
     reads: stored.reads.map(({ object }) => ({ object, bytes: before(object) })),
-    writes: wanted.writes.map(({ object, value }) => ({ object, before: before(object), after: value })),
+    writes: wanted.writes.map(({ object, value }) => ({
+      object,
+      before: before(object),
+      after: hidden.has(object) ? withoutCarriedFields(contract, object, value) : value,
+    })),
     reply: wanted.reply,
   });
   if (record?.reply.status !== 200) return unproved("the wanted result is not a success");

@@ -36,6 +36,10 @@ export interface InvariantsDefinition {
 export interface InvariantsContract extends Omit<InvariantsDefinition, "noOverlap"> {
   /** Added by the bundler: by name, a digest of each predicate's text. */
   readonly predicates?: Readonly<Record<string, string>>;
+  /** Added by the bundler: the same for each `counts()` across objects that has its rows or its counters in this type. */
+  readonly counters?: Readonly<Record<string, string>>;
+  /** Added by the bundler: a digest of the code of both, with the helpers and constants that it uses. */
+  readonly invariantCode?: string;
   /** Set by a deployment: the last build that checked the stored objects. Requests of earlier versions must not run any more. */
   readonly checkedAt?: number;
 }

@@ -43,7 +43,7 @@ async function atWorker(principal: string, operation: string, input: object, acc
     deriveId: factsOfTicket(ticket).id,
     read: (object) => kit.value(object),
   });
-  const { reply, writes } = storedOutput(contract, operation, decided);
+  const { reply, writes } = storedOutput(contract, operation, decided, () => null);
   const wanted = operation in handlers && { wanted: { reply: `{"body":${reply.body},"status":200}`, writes } };
   const reads = versionsOf([...new Set([...decided.reads, ...writes.map(({ object }) => object)])]);
   const judge = (failure: FailureEntry) => {

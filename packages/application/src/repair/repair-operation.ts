@@ -110,7 +110,7 @@ function schemaProblem(contract: ContractJson, { object, schema, value }: Repair
   const type = objectContractOf(contract, object);
   if (value === null || type?.version !== schema) return undefined;
   // A restored value may have an optional field of a version that was rolled back.
-  const known = contract.dropsUnknownFields ? knownValue(contract, object, value) : value;
+  const known = knownValue(contract, object, value);
   const isValid = valueProblem(readersOf(contract).object(type.type), known) === undefined;
   return isValid ? undefined : "its new value does not match the schema";
 }

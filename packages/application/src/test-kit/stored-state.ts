@@ -57,7 +57,7 @@ export function recordOfResult(
   result: OperationResult,
   storedOf: (object: string) => string | null,
 ): AcceptanceRecord {
-  const own = storedOutput(contract, operation, result);
+  const own = storedOutput(contract, operation, result, storedOf);
   const index = indexWritesOf(contract, own.writes, storedOf);
   const { reply } = own;
   const reads = [...new Set([...own.reads, ...index.reads])];

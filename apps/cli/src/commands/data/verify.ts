@@ -19,7 +19,7 @@ export function registerVerify(data: Command): void {
   subcommand(
     data,
     "verify",
-    "compare every index, count, sum and unique value with the objects; exits with 1 if any differ",
+    "compare every index, count, sum, unique value and invariant with the objects; exits with 1 if any differ",
   )
     .option("--type <type...>", "object types to verify (default: all)")
     .option("--rebuild", "build those that differ again, and verify the result", false)
@@ -29,21 +29,31 @@ export function registerVerify(data: Command): void {
       const wrong = differing(result.indexes).length;
       if (wrong > 0) process.exitCode = 1;
       if (options.json) return printJson(result);
-      if (result.indexes.length === 0) return print("there are no indexes or unique fields to verify");
+      if (result.indexes.length === 0) return print("there are no indexes, unique fields or invariants to verify");
       printIndexes(result.indexes);
-      const hint = options.rebuild ? "" : "; build them again with: redoubt data verify --rebuild";
+      const hint = hintsFor(differing(result.indexes), options.rebuild);
       print(wrong === 0 ? "all agree with the objects" : `${wrong} of ${result.indexes.length} differ${hint}`);
     });
 }
 
 const differing = (indexes: Indexes): Indexes => indexes.filter(({ differences }) => differences.length > 0);
 
+function hintsFor(wrong: Indexes, hasRebuilt: boolean): string {
+  const hints = wrong.map(({ kind, differences }) => {
+    if (kind !== "invariant") return hasRebuilt ? "" : "; build them again with: redoubt data verify --rebuild";
+    return differences.includes("counters")
+      ? "; correct the counters through a version without their invariant"
+      : "; correct or delete the objects through your operations";
+  });
+  return [...new Set(hints)].join("");
+}
+
 async function run(administration: Administration, { type, rebuild, reason, json }: VerifyOptions) {
   const found = await verify(administration, type);
-  const rebuilt = rebuild ? differing(found.indexes) : [];
+  const rebuilt = rebuild ? differing(found.indexes).filter(({ kind }) => kind !== "invariant") : [];
   if (rebuilt.length === 0) return { ...found, rebuilt };
   if (!json) printIndexes(rebuilt);
-  const indexes = rebuilt.map(({ type, kind, stored }) => ({ type, kind, stored }));
+  const indexes = rebuilt.flatMap(({ type, kind, stored }) => (kind === "invariant" ? [] : { type, kind, stored }));
   await untilActive(administration, await administration.applications.rebuild.mutate({ indexes, reason }));
   note(`rebuilt ${rebuilt.map(({ title }) => title).join(" and ")}; verifying again`);
   return { ...(await verify(administration, type)), rebuilt };

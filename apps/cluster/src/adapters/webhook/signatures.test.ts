@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
 import { expect, it } from "vitest";
 import { RequestFields } from "../http/request-fields.ts";
-import { eventIdOf, verifyWebhook } from "./signatures.ts";
+import { verifyWebhook } from "./signatures.ts";
 
 const SECONDS = 1_614_265_330;
 const STRIPE_SECRET = "whsec_0123456789abcdef";
@@ -40,10 +40,4 @@ it.each(CASES)("verifies the scheme %s", (scheme, secret, text, headers) => {
   for (const lateSeconds of [301, -301]) expect(passes({ lateSeconds })).toBe(scheme === "github");
   for (const name of Object.keys(headers))
     for (const value of [undefined, "", "1614265331"]) expect(passes({ fields: { [name]: value } })).toBe(false);
-});
-
-it("identifies Stripe's events by their id, and GitHub's by their bytes", () => {
-  const idsOf = (scheme: "stripe" | "github") =>
-    new Set(["1", "2"].map((body) => eventIdOf(scheme, undefined, Buffer.from(body), { id: "evt_1" })));
-  expect([idsOf("stripe").size, idsOf("github").size]).toEqual([1, 2]);
 });

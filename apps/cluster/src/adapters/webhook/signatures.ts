@@ -1,5 +1,5 @@
 /** The signature schemes of webhooks: Standard Webhooks, Stripe's and GitHub's. All use HMAC-SHA256 over the body's bytes. Pure. */
-import { createHash, createHmac, timingSafeEqual } from "node:crypto";
+import { createHmac, timingSafeEqual } from "node:crypto";
 import type { WebhookScheme } from "@redoubt/application";
 import { fail, ok, type Result } from "@redoubt/shared";
 import type { RequestFields } from "../http/request-fields.ts";
@@ -93,13 +93,4 @@ export function verifyWebhook(
   if (claim.timestamp !== undefined && Math.abs(now / 1_000 - Number(claim.timestamp)) > toleranceSeconds)
     return fail(`The timestamp is more than ${toleranceSeconds} seconds from this service's clock.`);
   return ok(claim.id);
-}
-
-/**
- * What identifies an event in all its deliveries, taken only from signed bytes: GitHub does not sign its delivery id, so anybody
- * could change it, and a field of Stripe's body may differ between two deliveries.
- */
-export function eventIdOf(scheme: WebhookScheme, signedId: string | undefined, body: Buffer, event: unknown): string {
-  const id = scheme === "stripe" ? (event as { readonly id?: unknown } | null)?.id : signedId;
-  return typeof id === "string" && id !== "" ? `id ${id}` : `body ${createHash("sha256").update(body).digest("hex")}`;
 }

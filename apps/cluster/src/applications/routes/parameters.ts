@@ -58,6 +58,8 @@ function decode(encoded: string): string | undefined {
 export class ParameterValues {
   readonly values: Record<string, unknown> = {};
   readonly problems: FieldProblem[] = [];
+  /** The query parameters that were given an empty value. */
+  readonly empty: string[] = [];
 
   readSegment(parameter: Parameter, encoded: string): void {
     this.values[parameter.name] = this.#read(parameter, encoded);
@@ -72,10 +74,9 @@ export class ParameterValues {
       for (const each of names) given.delete(each);
       // Forms and URL templates send an empty value for a field that is not set.
       const keepsEmpty = isRequired && !isArray && isFreeText;
-      const texts = all
-        .map((text) => text ?? (types.has("boolean") ? "true" : ""))
-        .filter((text) => text !== "" || keepsEmpty);
-      const values = texts.map((text) => this.#read(parameter, text));
+      const texts = all.map((text) => text ?? (types.has("boolean") ? "true" : ""));
+      if (texts.includes("")) this.empty.push(name);
+      const values = texts.filter((text) => text !== "" || keepsEmpty).map((text) => this.#read(parameter, text));
       if (!isArray && values.length > 1)
         this.problems.push({ field: `/${name}`, expected: "one value", got: `${values.length} values` });
       else if (values.length > 0) this.values[name] = isArray ? values : values[0];

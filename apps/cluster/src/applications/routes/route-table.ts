@@ -11,6 +11,7 @@ import {
   ROUTE_METHODS,
   type RouteCsv,
   type RouteVerification,
+  rangeFiltersOf,
   refusalType,
   routeFields,
 } from "@redoubt/application";
@@ -45,12 +46,12 @@ export type RouteMatch =
   | { readonly kind: "own-method"; readonly allow: string }
   | { readonly kind: "own-unknown" };
 
-type HttpContract = Pick<ContractJson, "name" | "operations" | "cors" | "errors" | "users">;
+type HttpContract = Pick<ContractJson, "name" | "objects" | "operations" | "cors" | "errors" | "users">;
 
 const METHOD_ORDER: readonly string[] = ROUTE_METHODS.flatMap((each) => (each === "GET" ? [each, "HEAD"] : each));
 
 export class RouteTable {
-  static readonly EMPTY: RouteTable = new RouteTable({ name: "", operations: {} });
+  static readonly EMPTY: RouteTable = new RouteTable({ name: "", objects: {}, operations: {} });
 
   readonly cors: Cors | undefined;
   readonly errors: ErrorsContract | undefined;
@@ -66,7 +67,7 @@ export class RouteTable {
     for (const operation of Object.values(contract.operations)) {
       const filled = publicUrlFields(operation.input);
       if (filled.length > 0) this.#publicUrlFields.set(operation.name, filled);
-      this.#fields.set(operation.name, inputFieldsOf(operation, []));
+      this.#fields.set(operation.name, inputFieldsOf(contract, operation, []));
       if (operation.route) routes.push(ownRoute(contract, operation, operation.route));
     }
     for (const route of routes.sort((a, b) => rankOf(a).localeCompare(rankOf(b)))) {
@@ -112,11 +113,15 @@ function decodedOrRaw(segment: string): string {
 const rankOf = ({ segments }: OwnRoute): string => segments.map((each) => (typeof each === "string" ? 0 : 1)).join("");
 
 /** The fields that a client can set. */
-function inputFieldsOf({ input }: OperationContract, inQuery: readonly string[]): InputFields {
+function inputFieldsOf(contract: HttpContract, operation: OperationContract, inQuery: readonly string[]): InputFields {
+  const { input } = operation;
   const filled = publicUrlFields(input);
+  const filters = rangeFiltersOf(contract, operation);
+  const required: unknown[] = Array.isArray(input.required) ? input.required : [];
   return new InputFields(
     [...fieldSchemas(input).keys()].filter((name) => !filled.includes(name)),
     inQuery,
+    filters && { filters, hasOptionalFilter: filters.some((name) => !required.includes(name)) },
   );
 }
 
@@ -136,7 +141,7 @@ function ownRoute(contract: HttpContract, operation: OperationContract, route: O
       return name === undefined ? segment : parameter(name);
     }),
     query: query.map(parameter),
-    fields: inputFieldsOf(operation, query),
+    fields: inputFieldsOf(contract, operation, query),
     readsBody,
     bodyField: route.body,
     status: route.status ?? 200,

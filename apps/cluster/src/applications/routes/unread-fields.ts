@@ -1,17 +1,25 @@
 /**
  * Finds the parts of a request that name a field of the input where, or in a way that, it is not read. Without them a filter or
- * an option would silently be dropped. Names that have nothing to do with the input, such as `utm_source`, stay ignored. Pure.
+ * an option would silently be dropped. Names that have nothing to do with the input, such as `utm_source`, stay ignored,
+ * except by a range update, where a misspelt or empty filter would change more rows than were meant. Pure.
  */
 import type { FieldProblem } from "@redoubt/protocol";
 
 const looseName = (name: string): string => name.toLowerCase().replace(/[-_]/g, "");
 
+export interface RangeUpdate {
+  readonly filters: readonly string[];
+  readonly hasOptionalFilter: boolean;
+}
+
 export class InputFields {
   readonly #names: ReadonlySet<string>;
   readonly #byLooseName: ReadonlyMap<string, string>;
   readonly #inQuery: ReadonlySet<string>;
+  readonly #range: RangeUpdate | undefined;
 
-  constructor(names: readonly string[], inQuery: readonly string[]) {
+  constructor(names: readonly string[], inQuery: readonly string[], range?: RangeUpdate) {
+    this.#range = range;
     this.#names = new Set(names);
     this.#byLooseName = new Map(names.map((name) => [looseName(name), name]));
     this.#inQuery = new Set(inQuery);
@@ -37,6 +45,25 @@ export class InputFields {
       };
     }
     return undefined;
+  }
+
+  /** For a range update: a problem if one of these names is no field of the input. */
+  unknownIn(place: "query string" | "body", names: Iterable<string>): FieldProblem | undefined {
+    if (!this.#range) return undefined;
+    if ([...names].every((name) => name === "" || name.startsWith("_") || this.#names.has(name))) return undefined;
+    const known = this.#names.size > 0 ? `only the fields ${[...this.#names].join(", ")}` : "no fields";
+    return { field: "", expected: `${known} for this change of many objects`, got: `another name in the ${place}` };
+  }
+
+  /** A body that is read may have other fields, as `z.object` allows, unless one of them could be a misspelt filter. */
+  unknownInBody(body: object): FieldProblem | undefined {
+    return this.#range?.hasOptionalFilter ? this.unknownIn("body", Object.keys(body)) : undefined;
+  }
+
+  /** For a range update: the first filter among these fields, which a query string names without a value. */
+  emptyFilterIn(empty: readonly string[]): FieldProblem | undefined {
+    const field = this.#range?.filters.find((name) => empty.includes(name));
+    return field === undefined ? undefined : { field: `/${field}`, expected: "a value", got: "an empty filter" };
   }
 
   #fieldFor(name: string): string | undefined {

@@ -13,14 +13,18 @@ export interface CallState {
    */
   readonly kind: "unsent" | "sent" | "unknown" | "resend";
   readonly at: number;
+  /** With `sent`: a digest of where the request went. */
+  readonly to?: string | undefined;
 }
 
 /** The number is in milliseconds after `emittedAt`. */
-const TAG = /^\[(unsent|sent|unknown|resend) (-?\d+)\] /;
+const TAG = /^\[(unsent|sent|unknown|resend) (-?\d+)(?: (\w+))?\] /;
 
-export function withState({ emittedAt }: OutboxEntry, { kind, at }: CallState, text: string): string {
+export function withState({ emittedAt }: OutboxEntry, { kind, at, to }: CallState, text: string): string {
   // Cutting may split a surrogate pair.
-  return Buffer.from(`[${kind} ${at - emittedAt}] ${text}`.slice(0, OUTBOX_ERROR_LENGTH_MAX)).toString();
+  return Buffer.from(
+    `[${kind} ${at - emittedAt}${to ? ` ${to}` : ""}] ${text}`.slice(0, OUTBOX_ERROR_LENGTH_MAX),
+  ).toString();
 }
 
 export const withoutState = (error: string | null): string | null => error?.replace(TAG, "") ?? null;
@@ -28,8 +32,8 @@ export const withoutState = (error: string | null): string | null => error?.repl
 function storedState({ error, emittedAt, due }: OutboxEntry): CallState {
   if (error === null) return { kind: "unsent", at: Math.max(emittedAt, due) };
   // An earlier release did not record whether its attempt arrived.
-  const [, kind = "sent", afterMs = 0] = TAG.exec(error) ?? [];
-  return { kind: kind as CallState["kind"], at: emittedAt + Number(afterMs) };
+  const [, kind = "sent", afterMs = 0, to] = TAG.exec(error) ?? [];
+  return { kind: kind as CallState["kind"], at: emittedAt + Number(afterMs), to };
 }
 
 /** @param restoredAt of the last restore. A backup does not show what was sent between it and that time. */

@@ -24,7 +24,16 @@ const contract: ContractDefinition = {
   title: "Shop",
   version: 1,
   objects: {},
-  effects: { ask: { kind: "call", ...schemas, then: "done", encoding: "form", attempts: 3 } },
+  effects: {
+    ask: {
+      kind: "call",
+      ...schemas,
+      then: "done",
+      encoding: "form",
+      attempts: 3,
+      idempotencyHeader: "Idempotency-Key",
+    },
+  },
   operations: { done: { ...base, input: callResult(schemas) }, hook: { ...base, input: z.object({}), route } },
 };
 const kit = new TestKit({
@@ -43,6 +52,7 @@ type Options = Omit<Partial<CallDefinition>, "response">;
 const LOST = 0;
 const PAID = [200, '{"note":"paid"}'] as const;
 const KEYLESS = { idempotencyHeader: null, attempts: 1 };
+const UNSTATED = { idempotencyHeader: undefined };
 const later = (hours: number) => vi.setSystemTime(Date.now() + hours * HOUR_MS);
 afterEach(() => void vi.useRealTimers());
 
@@ -114,6 +124,12 @@ it.each<[Answer[], string, Options?]>([
   [[500], "unknown", KEYLESS],
   [[303], "unknown", KEYLESS],
   [[429, 402], "failed rejected", KEYLESS],
+  [[502, PAID], "unknown unknown", UNSTATED],
+  [[LOST], "unknown", UNSTATED],
+  [[withHeader(400, "stripe-should-retry", true)], "unknown", UNSTATED],
+  [[429, PAID], "retry succeeded", UNSTATED],
+  [[429, 429, 429], "retry retry failed", UNSTATED],
+  [[502, PAID], "retry succeeded", { ...UNSTATED, keyLifetimeSeconds: 3_600 }],
 ])("the answers %j lead to: %s", async (answers, expected, options) => {
   const { attempt, read } = await open(options);
   const seen: string[] = [];
@@ -121,6 +137,16 @@ it.each<[Answer[], string, Options?]>([
   for (const answer of answers) seen.push(await attempt(typeof answer === "number" ? [answer, body] : answer));
   expect(seen.join(" ")).toBe(expected);
   expect(JSON.stringify(await read())).not.toContain("sk_live");
+});
+
+it("repeats a call only to the endpoint that may have carried it out", async () => {
+  const { attempt, destination, requests } = await open({ attempts: 5 });
+  const at = (path: string) => ({
+    destinations: { of: () => ({ ...destination, url: new URL(path, destination.url).href }) },
+  });
+  await attempt(LOST);
+  expect(await attempt(LOST, at("?token=rotated"))).toBe("retry");
+  expect([await attempt(PAID, at("/v2/")), requests.length]).toEqual(["unknown", 2]);
 });
 
 it("does not doubt an attempt that made no connection", async () => {

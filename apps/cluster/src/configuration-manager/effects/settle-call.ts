@@ -2,11 +2,13 @@
  * Decides whether a call may be sent, and what an answer proves in view of the earlier attempts. A request that may have been
  * carried out is repeated only while the provider knows its key, and a refusal of the repeat says nothing about the original.
  */
+import { createHash } from "node:crypto";
 import {
   type CallContract,
   type CallOutcome,
   callRequest,
   EFFECT_LIMITS,
+  isRepeatable,
   keyHeaderOf,
   type OutboxEffect,
 } from "@redoubt/application";
@@ -36,6 +38,13 @@ export function settleCall(parts: CallParts, call: CallContract, effect: OutboxE
   return settling.run().catch((error: unknown) => settling.waiting("retry", messageOf(error)));
 }
 
+/** A key protects only a repeat that reaches the same endpoint in the same header. The URL's credentials and query may change. */
+function addresseeOf({ url }: CallDestination, call: CallContract): string {
+  const { origin, pathname } = new URL(url);
+  const parts = JSON.stringify([origin, pathname, call.path, keyHeaderOf(call)]);
+  return createHash("sha256").update(parts).digest("hex").slice(0, 8);
+}
+
 class Settling {
   readonly #parts: CallParts;
   readonly #call: CallContract;
@@ -47,7 +56,7 @@ class Settling {
     this.#parts = parts;
     this.#call = call;
     this.#effect = effect;
-    this.#hasKey = keyHeaderOf(call) !== null;
+    this.#hasKey = isRepeatable(call);
     this.#state = callStateOf(effect, parts.restoredAt);
   }
 
@@ -59,9 +68,12 @@ class Settling {
     const destination = this.#parts.destinations.of(name);
     if (destination?.kind !== "call") return this.waiting("failed", `No call destination is configured for ${name}.`);
     if (before.kind === "sent" && !this.#isKeyKnown(destination)) return this.#unrepeatable(last);
+    const to = addresseeOf(destination, this.#call);
+    if (before.kind === "sent" && (before.to ?? to) !== to)
+      return this.#unknown("the call may have been carried out under another URL or idempotency header", last);
     const request = callRequest(this.#call, id, payload);
     if (!request.ok) return this.#judge({ kind: "final", status: null, reply: request.error, mayHaveActed: false });
-    const sent: CallState = before.kind === "sent" ? before : { kind: "sent", at: Date.now() };
+    const sent: CallState = before.kind === "sent" ? before : { kind: "sent", at: Date.now(), to };
     if (before.kind !== "sent") {
       // Persist before send: the next manager must know of this attempt.
       const note = withState(this.#effect, sent, "An attempt was started, and no answer is recorded.");
@@ -95,14 +107,17 @@ class Settling {
       return this.#unknown("a repeat was refused, but an earlier attempt may have been carried out", reply);
     }
     if (!this.#hasKey && mayHaveActed) return this.#unrepeatable(reply);
-    if (!this.#hasKey || kind === "misdirected") return this.waiting("failed", reply);
-    if (this.#effect.attempts + 1 >= this.#call.attempts) return this.#store(failedCall("unavailable", status, reply));
+    const isLast = this.#effect.attempts + 1 >= this.#call.attempts;
+    if ((isLast && !this.#hasKey) || kind === "misdirected") return this.waiting("failed", reply);
+    if (isLast) return this.#store(failedCall("unavailable", status, reply));
     return { ...this.waiting("retry", reply, afterMs), ...(status === TOO_MANY_REQUESTS && { isThrottled: true }) };
   }
 
   #unrepeatable(last: string): Settlement {
-    const cause = this.#hasKey ? "may have forgotten its key" : "has no idempotency keys";
-    return this.#unknown(`the call may have been carried out, and the provider ${cause}`, last);
+    const cause = this.#hasKey
+      ? "the provider may have forgotten its key"
+      : 'the contract does not say that a repeat is safe. If the provider has such keys, add idempotencyHeader: "Idempotency-Key" to the effect';
+    return this.#unknown(`the call may have been carried out, and ${cause}`, last);
   }
 
   #unknown(cause: string, last: string): Settlement {

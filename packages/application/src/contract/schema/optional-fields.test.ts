@@ -13,8 +13,8 @@ function kitOf(schema: z.ZodType, version: number): TestKit {
   return new TestKit({ contract, acceptance: { count: { change } } });
 }
 
-const compared = (before: z.ZodType, after: z.ZodType, dropsUnknownFields = true) =>
-  compareContracts({ ...kitOf(before, 1).contract, dropsUnknownFields }, kitOf(after, 2).contract);
+const compared = (before: z.ZodType, after: z.ZodType, keepsUnknownFields = true) =>
+  compareContracts({ ...kitOf(before, 1).contract, keepsUnknownFields }, kitOf(after, 2).contract);
 
 const [n, note] = [z.int(), z.string().optional()];
 const [plain, noted] = [z.strictObject({ n }), z.strictObject({ n, note })];
@@ -25,10 +25,10 @@ test.each<[string, (inner: z.ZodObject) => z.ZodType, (inner: object) => unknown
   ["part/note", (inner) => z.object({ part: inner.nullish() }), (part) => ({ part })],
   ["*/note", (inner) => z.array(inner), (inner) => [{ n: 0 }, inner]],
   ["*/note", (inner) => z.record(z.string(), inner), (inner) => ({ key: inner })],
-])("an optional field at %s needs no migration, and the earlier version drops it", (path, schemaOf, around) => {
+])("an optional field at %s needs no migration, and the earlier version does not see it", (path, schemaOf, around) => {
   const { problems, rollback } = compared(schemaOf(plain), schemaOf(noted));
   expect(problems).toEqual([]);
-  expect(rollback).toEqual({ isPossible: true, sentence: expect.stringContaining(`does not know item/${path}:`) });
+  expect(rollback).toEqual({ isPossible: true, sentence: expect.stringContaining(`item/${path}`) });
   const { contract } = kitOf(schemaOf(plain), 1);
   const [old, newer] = [around({ n: 1 }), around({ n: 1, note: "new" })];
   expect(knownValue(contract, "item/a", newer)).toEqual(old);
@@ -47,15 +47,6 @@ test.each([
   expect(compared(before, after).problems).toMatchObject([{ where: "object item", field: "schema" }]);
 });
 
-test("there is no rollback to a bundle that would not drop the field", () => {
+test("there is no rollback to a bundle that would drop the field", () => {
   expect(compared(plain, noted, false)).toMatchObject({ problems: [], rollback: { isPossible: false } });
-});
-
-test("the earlier version can rewrite an object that has the field, but cannot write the field", async () => {
-  const kit = kitOf(plain, 1);
-  kit.put("item/a", { n: 1, note: "new" });
-  const { outcome, record } = await kit.run("count", {});
-  expect([outcome, kit.value("item/a")]).toEqual([{ pass: true }, { n: 2 }]);
-  const writes = record.writes.map((write) => ({ ...write, after: { n: 2, note: "forged" } }));
-  expect(kit.judge({ ...record, writes })).toMatchObject({ check: "object-schema" });
 });

@@ -1,7 +1,7 @@
 /**
  * A type may gain optional fields without a new schema version. Its stored objects then stay valid, but an earlier
- * application version meets fields that it does not know, during a deployment and after a rollback. So every reader drops
- * unknown fields.
+ * application version meets fields that it does not know, during a deployment and after a rollback. So application code
+ * does not see unknown fields, and writes keep them (carried-fields.ts).
  */
 import { isReserved } from "../../data/names.ts";
 import { type ContractJson, type JsonSchema, objectContractOf } from "../contract-json.ts";
@@ -20,6 +20,8 @@ export interface DeclaredField {
   readonly schema: JsonSchema;
   /** It may be absent from a stored value, which a field with a default may not. */
   readonly isOptional: boolean;
+  /** It belongs to an item of an array, or to something in one. */
+  readonly isInArray: boolean;
 }
 
 /** Undefined unless no other field can be stored, as with `z.strictObject` and `z.object`. */
@@ -43,21 +45,22 @@ function nonNull(schema: JsonSchema): JsonSchema {
 /** The fields of closed objects, at any depth, by their paths joined with `/`. */
 export function declaredFields(root: JsonSchema): ReadonlyMap<string, DeclaredField> {
   const found = new Map<string, DeclaredField>();
-  const visit = (outer: JsonSchema, above: readonly string[]): void => {
+  const visit = (outer: JsonSchema, above: readonly string[], isInArray: boolean): void => {
     const element = elementOf(outer);
-    if (element) visit(nonNull(element), [...above, EACH]);
+    if (element) visit(nonNull(element), [...above, EACH], isInArray || outer.items !== undefined);
     for (const [name, schema] of Object.entries(closedFields(outer) ?? {})) {
       const path = [...above, name];
       const isRequired = (outer.required as string[] | undefined)?.includes(name);
       found.set(path.join("/"), {
         path,
         schema,
+        isInArray,
         isOptional: !(isRequired || "default" in schema || "default" in nonNull(schema)),
       });
-      visit(nonNull(schema), path);
+      visit(nonNull(schema), path, isInArray);
     }
   };
-  visit(nonNull(root), []);
+  visit(nonNull(root), [], false);
   return found;
 }
 

@@ -244,12 +244,5 @@ function unreadable(older: JsonSchema, newer: JsonSchema): Narrowing[] {
   return narrowings({ ...newer, properties: kept, required, additionalProperties: false }, older);
 }
 
-/** Fields that {@link projected} leaves out. */
-export function fieldsLost(older: JsonSchema, newer: JsonSchema): string[] {
-  if (!isFields(older.properties) || !isFields(newer.properties) || older.additionalProperties !== false) return [];
-  const known = older.properties;
-  return Object.keys(newer.properties).filter((name) => !Object.hasOwn(known, name));
-}
-
 export const isSameSchema = (left: JsonSchema, right: JsonSchema): boolean =>
   textOf(plain(left)) === textOf(plain(right));

@@ -82,12 +82,15 @@ export function planIndexChange(
   };
 }
 
-/** An upgrade may lead to values that an unchanged predicate rejects. */
-const needsCheck = (old: ObjectContract, next: ObjectContract, build: number): boolean =>
-  rangeIndexesOf(next).some(({ stored }) => buildOf(stored) === build) ||
-  Object.entries(next.predicates ?? {}).some(
-    ([name, digest]) => next.version > old.version || old.predicates?.[name] !== digest,
+function needsCheck(old: ObjectContract, next: ObjectContract, build: number): boolean {
+  // An upgrade may lead to values that an unchanged rule rejects, and a helper may have changed its meaning.
+  const isAllNew = next.version > old.version || (next.invariantCode ?? old.invariantCode) !== old.invariantCode;
+  const differ = (kind: "predicates" | "counters"): boolean =>
+    Object.entries(next[kind] ?? {}).some(([name, digest]) => isAllNew || old[kind]?.[name] !== digest);
+  return (
+    rangeIndexesOf(next).some(({ stored }) => buildOf(stored) === build) || differ("predicates") || differ("counters")
   );
+}
 
 function lackedBy(one: ObjectContract, other: ObjectContract): ChangedPart[] {
   const has = (part: IndexPart): boolean =>

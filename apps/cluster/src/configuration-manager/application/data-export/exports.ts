@@ -81,7 +81,7 @@ export class Exports {
 
   async start({ types: asked, format, confidential, spreadsheet }: ExportRequest, actor: Actor) {
     const { history, applications, bundles } = this.#parts;
-    const cursor = await history.end();
+    const cursor = await history.end({ isComplete: true });
     const chosen = chosenTypes(this.contract, asked);
     const omittedOf = ({ type }: ObjectContract): string[] => (confidential ? [] : this.#confidentialFields(type));
     const types = new Map(

@@ -1,27 +1,35 @@
-/** Compares the indexes with the objects in one snapshot. */
+/** Compares the indexes, counters and predicates with the objects in one snapshot. */
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
-import { IndexAudit, type IndexDifference, type ObjectContract, partsOf } from "@redoubt/application";
-import { parseStored } from "@redoubt/shared";
+import {
+  type ContractJson,
+  IndexAudit,
+  type IndexDifference,
+  type ObjectContract,
+  partsOf,
+} from "@redoubt/application";
+import { isAbsent, parseStored } from "@redoubt/shared";
 import type { HistoryCursor } from "../history/stream-types.ts";
 import { titleOf } from "../versions/bundle-store.ts";
+import { CounterAudit } from "../versions/counter-audit.ts";
 import { Upgrader } from "../versions/current-values.ts";
 import type { ExportParts } from "./exports.ts";
 
 const PAGES_PER_READ = 256;
+const EXAMPLES_MAX = 20;
 
 export type VerificationParts = Omit<ExportParts, "timeline">;
 
 export interface VerifiedIndex {
   type: string;
-  kind: "index" | "unique";
+  kind: "index" | "unique" | "invariant";
   /** The name under which it is stored. */
   stored: string;
   title: string;
   /** The number of objects of its type. */
   objects: number;
   /** Empty if it agrees with them. */
-  differences: IndexDifference[];
+  differences: (IndexDifference | "counters" | "objects")[];
   /** Some of the objects concerned. */
   examples: string[];
 }
@@ -35,6 +43,7 @@ export class Verification {
   readonly #parts: VerificationParts;
   readonly cursor: HistoryCursor;
   readonly #upgrader: Upgrader;
+  readonly #contract: ContractJson;
   readonly steps: Steps<VerifiedIndex[]>;
   readonly release: () => void;
 
@@ -42,6 +51,7 @@ export class Verification {
     this.#parts = parts;
     this.cursor = cursor;
     this.#upgrader = new Upgrader(join(parts.bundles, parts.applications.current));
+    this.#contract = parts.applications.contractOf(parts.applications.current);
     this.steps = this.#verify(types);
     const release = parts.history.hold("A verification of indexes", cursor);
     this.release = () => {
@@ -61,6 +71,39 @@ export class Verification {
         yield* this.#readIndex(audit, title);
         verified.push({ type: type.type, kind, stored, title, objects, ...audit.result });
       }
+      if (type.predicates) verified.push(yield* this.#checkPredicates(type));
+    }
+    return [...verified, ...(yield* this.#checkCounters(types.map(({ type }) => type)))];
+  }
+
+  async *#checkPredicates(type: ObjectContract): Steps<VerifiedIndex> {
+    const wrong: string[] = [];
+    let objects = 0;
+    for await (const page of this.#parts.history.pagesAt(`${type.type}/`, this.cursor)) {
+      const rows = page.flatMap(([object, bytes]) =>
+        bytes === null || isAbsent(bytes) ? [] : [[object, bytes] as const],
+      );
+      const violation = wrong.length < EXAMPLES_MAX && (await this.#upgrader.violation(this.#contract, type, rows));
+      if (violation) wrong.push(violation.object);
+      objects += rows.length;
+      yield `${type.type}: ${objects} objects checked`;
+    }
+    const differences = wrong.length > 0 ? ["objects" as const] : [];
+    const title = `predicates of ${type.type}`;
+    return { type: type.type, kind: "invariant", stored: "", title, objects, differences, examples: wrong };
+  }
+
+  async *#checkCounters(types: readonly string[]): Steps<VerifiedIndex[]> {
+    const sources = { history: this.#parts.history, contract: this.#contract, upgrader: this.#upgrader };
+    const verified: VerifiedIndex[] = [];
+    for (const counter of await this.#upgrader.counters(this.#contract)) {
+      const { name, holders: type, rows, field } = counter;
+      if (!types.includes(type) && !types.includes(rows)) continue;
+      const audit = new CounterAudit(sources, counter);
+      const examples = (yield* audit.compare(this.cursor)).slice(0, EXAMPLES_MAX);
+      const differences = examples.length > 0 ? ["counters" as const] : [];
+      const title = `invariant ${name} (${field} of ${type})`;
+      verified.push({ type, kind: "invariant", stored: name, title, objects: audit.counted, differences, examples });
     }
     return verified;
   }

@@ -68,7 +68,7 @@ export function selectorOf(filter: HistoryFilter): FilteredRange["select"] {
 }
 
 /** Refuses a time before the horizon. */
-export async function rangeOf(history: History, filter: HistoryFilter): Promise<FilteredRange> {
+export async function rangeOf(history: History, filter: HistoryFilter, isComplete = true): Promise<FilteredRange> {
   const { since, until } = filter;
   const { cursor: start, droppedBefore } = await history.start();
   const earliestOf = (time: number): number => Math.min(time, Math.max(time - VERIFIED_WITHIN_MS, droppedBefore ?? 0));
@@ -77,6 +77,6 @@ export async function rangeOf(history: History, filter: HistoryFilter): Promise<
   const verifiedBy = until === undefined ? Infinity : Date.parse(until) + VERIFIED_WITHIN_MS;
   // A time that has not come yet has no cursor.
   const last = verifiedBy < Date.now() ? await history.cursorAt(verifiedBy) : undefined;
-  const end = await history.end();
+  const end = await history.end({ isComplete: isComplete && last === undefined });
   return { from, to: last !== undefined && compareCursors(last, end) < 0 ? last : end, select: selectorOf(filter) };
 }

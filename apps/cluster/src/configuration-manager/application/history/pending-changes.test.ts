@@ -20,7 +20,7 @@ async function questionsTo(replicas: Replica[], waitMs = Infinity) {
     const times = (await replicas[index]?.(asked[index])) ?? [];
     return times.filter((at) => at <= to).map((admittedAt) => ({ admittedAt }) as ChangeDescription);
   };
-  await awaitPendingChanges({ replicas: names, pendingOn }, waitMs);
+  expect(await awaitPendingChanges({ replicas: names, pendingOn }, waitMs)).toBe(waitMs > 0);
   return asked;
 }
 
@@ -40,6 +40,6 @@ test.each(Object.entries({ idle, stuck, silent }))(
   },
 );
 
-test("gives up while the masters verify nothing", async () => {
+test("gives up, and says so, while the masters verify nothing", async () => {
   expect(await questionsTo([stuck, stuck, stuck], 0)).toEqual([1, 1, 1]);
 });

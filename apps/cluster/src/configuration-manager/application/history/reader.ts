@@ -17,7 +17,7 @@ import type { HistoryHold } from "../../cluster/retention/types.ts";
 import { ChangeValues, type PlacedRecord } from "./change-values.ts";
 import { comparePlaces, cursorAfterSlot, cursorOf, type Place, parseCursor } from "./cursor.ts";
 import { DecidedOrder, droppedHistory, type Listing } from "./decided-order.ts";
-import { awaitPendingChanges } from "./pending-changes.ts";
+import { awaitPendingChanges, COMPLETE_WAIT_MS } from "./pending-changes.ts";
 import type {
   History,
   HistoryCursor,
@@ -70,8 +70,12 @@ export class HistoryReader implements History {
     return { cursor: cursorAfterSlot(horizon?.slot ?? 0), droppedBefore: horizon?.at ?? null };
   }
 
-  async end(): Promise<HistoryCursor> {
-    await awaitPendingChanges(this.#state);
+  async end({ isComplete = false } = {}): Promise<HistoryCursor> {
+    if (!(await awaitPendingChanges(this.#state, isComplete ? COMPLETE_WAIT_MS : undefined)) && isComplete)
+      throw new AdministrationError(
+        "unavailable",
+        "The masters have not verified all answered requests yet, so the result would lack them. Try again when they have caught up.",
+      );
     return cursorAfterSlot((await this.#order.bounds()).decidedThrough);
   }
 

@@ -49,7 +49,7 @@ export class HistorySearch {
 
   async #scan(filter: HistoryFilter, after: HistoryCursor | undefined, limit: number) {
     const { history } = this.#parts;
-    const { from, to, select: matches } = await rangeOf(history, filter);
+    const { from, to, select: matches } = await rangeOf(history, filter, false);
     const endsAt = performance.now() + CALL_MS;
     const found: HistoryChange[] = [];
     // No value is needed, so the names are taken from the selection, and the reader looks nothing up.
@@ -89,7 +89,7 @@ export class HistorySearch {
     const [hint] = (await state.verifiedChanges([requestId])) ?? [];
     if (hint === undefined) return undefined;
     const at = new Date(hint.admittedAt).toISOString();
-    return this.#first({ ...(await rangeOf(history, { requestId, since: at, until: at })), objects });
+    return this.#first({ ...(await rangeOf(history, { requestId, since: at, until: at }, false)), objects });
   }
 
   async change(position: HistoryCursor, unmask: boolean): Promise<ChangeDetail> {
@@ -112,7 +112,7 @@ export class HistorySearch {
     if (hasSecretValue(object)) throw new AdministrationError("refused", "The value of a credential is never shown.");
     const { history, values } = this.#parts;
     const from = await history.cursorAt(Date.parse(at));
-    const { to, select } = await rangeOf(history, { object, until: at });
+    const { to, select } = await rangeOf(history, { object, until: at }, false);
     let { number = 0, bytes = null } = (await history.valuesAt([object], from)).get(object) ?? {};
     const range = { job: JOB, from, to, select, objects: (name: string) => name === object, withoutReads: true };
     for await (const { changes } of history.read(range))

@@ -79,8 +79,8 @@ export interface History {
   /** Holds the horizon back until the loop ends. The last page's cursor is the end of the range. */
   read(range: HistoryRange): AsyncGenerator<HistoryPage, void>;
   start(): Promise<HistoryStart>;
-  /** After every request that has been answered, unless the masters cannot verify it in time. */
-  end(): Promise<HistoryCursor>;
+  /** After every request that has been answered. If the masters cannot verify one in time, it is left out, or with `isComplete` this rejects. */
+  end(options?: { readonly isComplete?: boolean }): Promise<HistoryCursor>;
   /** Before the first change that was verified at or after this time. Refuses a time before the horizon. */
   cursorAt(time: number): Promise<HistoryCursor>;
   valuesAt(objects: readonly string[], cursor: HistoryCursor): Promise<Map<string, HistoryValue>>;

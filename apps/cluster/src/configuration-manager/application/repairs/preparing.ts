@@ -55,7 +55,7 @@ async function drained(
   for (; !signal.aborted; await sleep(POLL_MS)) {
     const status = await regulator.readPause().catch(() => undefined);
     if (status?.repair !== id || status.drainedAt === null) continue;
-    const end = await history.end();
+    const end = await history.end({ isComplete: true });
     if (compareCursors(end, cursorAfterSlot(status.drainedAt)) >= 0) return end;
   }
   return undefined;

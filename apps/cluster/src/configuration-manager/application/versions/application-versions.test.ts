@@ -30,6 +30,7 @@ function managerOf(first: LoadedApplication, memory = memoryOver<PartOf<"applica
     state: { askAny: async () => undefined },
     request: async () => undefined,
     folder: dirname(first.directory),
+    history: () => expect.unreachable("the probe has no counters"),
     objects: () => expect.unreachable("the probe has one schema"),
     memory,
     database: { answering: async () => undefined as never },

@@ -43,7 +43,6 @@ type Action = "deployed" | "rolled-back";
 
 export interface ApplicationVersionsParts extends IndexBuildParts {
   readonly cluster: Pick<ClusterFile, "application" | "createdAt" | "development">;
-  readonly folder: string;
   readonly objects: StoredObjects;
   readonly memory: MemoryPart<"applications">;
   readonly membership: Pick<Membership, "version" | "applicationsChanged">;
@@ -87,6 +86,7 @@ export class ApplicationVersions {
       status: () => this.#status,
       notLoadedOn: (hash) => notLoadedOn(parts, hash),
       publish: () => this.#publish(),
+      contractOf: (hash) => this.contractOf(hash),
       commit: async ({ choice, source, by, action }) => {
         const previous = this.current;
         await this.#record(choice, source, by);

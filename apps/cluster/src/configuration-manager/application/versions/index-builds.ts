@@ -2,6 +2,8 @@
  * Runs the deployments that change indexes, one at a time, and afterwards deletes the index objects that are left over
  * (ADR 0046). Its state is in the database, so the next manager continues where this one stopped.
  */
+import { join } from "node:path";
+import type { ContractJson } from "@redoubt/application";
 import type { ManagerOpening } from "@redoubt/database";
 import {
   BUILD_START,
@@ -25,6 +27,8 @@ import {
   duplicatesSentence,
   stepOf,
 } from "./build-state.ts";
+import type { StoredHistory } from "./counter-audit.ts";
+import { CounterChecks } from "./counter-checks.ts";
 import type { ApplicationStatusMessage } from "./describe.ts";
 import type { IndexBuild } from "./types.ts";
 import { done, failed, type Job, LOST, type Status } from "../../cluster/jobs/job.ts";
@@ -40,6 +44,9 @@ const TRAFFIC_MS = 3_000;
 export interface IndexBuildParts extends BuildLinks {
   readonly database: Pick<ManagerDatabase, "answering">;
   readonly jobs: JobRunner;
+  /** Of the bundles. */
+  readonly folder: string;
+  readonly history: () => StoredHistory;
 }
 
 /** What a build needs of the deployed versions. */
@@ -51,6 +58,7 @@ export interface BuildHost {
   notLoadedOn(hash: string): readonly string[];
   /** Announces {@link IndexBuilds.bundles} and {@link IndexBuilds.proposed}. */
   publish(): void;
+  contractOf(hash: string): ContractJson;
   /** Records the choice that the regulator has accepted. */
   commit(build: Build): Promise<void>;
 }
@@ -60,6 +68,8 @@ interface Work {
   readonly caller: Omit<Caller, "order">;
   readonly isInterrupted: () => boolean;
   readonly withProgress: (progress: BuildProgress) => BuildState;
+  /** Asked while requests are paused. False ends the work. */
+  readonly maySwitch?: () => Promise<boolean>;
 }
 
 export class IndexBuilds {
@@ -80,7 +90,12 @@ export class IndexBuilds {
       schema: z.int(),
       step: async (job) => {
         if (job.data !== this.#state.last) return LOST;
-        if (this.running) await this.#end(await this.#build(job, this.running));
+        if (this.running) {
+          const { source, scope } = this.running;
+          const version = { bundle: join(parts.folder, source), contract: host.contractOf(source) };
+          const counters = new CounterChecks({ ...version, history: parts.history, scanned: scope.scanned });
+          await this.#end(await this.#build(job, this.running, counters).finally(() => counters.close()));
+        }
         return this.#state.build?.end ?? LOST;
       },
       cancel: { needs: "application.rollback", run: (_job, { name }) => this.cancel(name) },
@@ -164,7 +179,7 @@ export class IndexBuilds {
     await this.jobs.running[0]?.save({ cancelledBy });
   }
 
-  async #build(job: Job, build: Build): Promise<BuildEnd> {
+  async #build(job: Job, build: Build, counters: CounterChecks): Promise<BuildEnd> {
     const { afterStep, choice, builder, scope, progress, total } = build;
     const activated: BuildEnd = { state: "done", detail: "the version was activated", duplicates: [] };
     if (afterStep !== undefined && (await this.#switch(job, afterStep))) return activated;
@@ -173,6 +188,8 @@ export class IndexBuilds {
     for (const hash of [builder, choice.current])
       while (this.#host.notLoadedOn(hash).length > 0 && !isInterrupted())
         await job.sleep(5 * POLL_MS, working(`waiting for ${this.#host.notLoadedOn(hash).join(", ")} to load it`));
+    let miscounted = await counters.obstacle(job);
+    if (miscounted) return miscounted;
     job.report(working(stepOf(build, null)));
     const counted = total ?? (await countObjects(this.#parts, scope.scanned));
     if (counted !== undefined) this.#state = withBuild(this.#state, { total: counted });
@@ -181,6 +198,10 @@ export class IndexBuilds {
       steps: buildIndexes({ prefixes: scope.scanned, progress, now: this.#parts.jobs.clock.monotonicMs }),
       caller: { operation: INDEX_BUILD_OPERATION, applicationVersion: builder },
       isInterrupted,
+      maySwitch: async () => {
+        miscounted = await counters.obstacle(job);
+        return miscounted === undefined;
+      },
       withProgress: (next) => {
         const { leftMs } = countdown.note((counted ?? 0) - next.done, this.#parts.jobs.clock.monotonicMs());
         job.report(working(stepOf({ ...build, progress: next, total: counted }, leftMs)));
@@ -188,6 +209,7 @@ export class IndexBuilds {
         return withBuild(this.#state, { progress: next });
       },
     });
+    if (miscounted) return miscounted;
     if (!outcome) return { state: "cancelled", detail: `cancelled by ${job.stored.cancelledBy}`, duplicates: [] };
     return outcome.kind === "done" ? activated : failureOf(outcome);
   }
@@ -221,12 +243,16 @@ export class IndexBuilds {
   }
 
   /** Undefined if it was interrupted. */
-  async #carryOut(job: Job, { steps, caller, isInterrupted, withProgress }: Work): Promise<BuildOutcome | undefined> {
+  async #carryOut(
+    job: Job,
+    { steps, caller, isInterrupted, withProgress, maySwitch }: Work,
+  ): Promise<BuildOutcome | undefined> {
     const list = changeLister(this.#parts);
     for (let answer: unknown, isActive = false; isActive || !isInterrupted(); ) {
       job.signal.throwIfAborted();
       const { done: isOver, value: step } = steps.next(answer);
       if (isOver) return step;
+      if (step.kind === "switch" && (await maySwitch?.()) === false) return undefined;
       if (step.kind === "list") answer = await list(step);
       else if (step.kind === "call")
         answer = await callBuilder(this.#parts, { ...caller, order: this.#host.order() }, step);

@@ -92,7 +92,11 @@ function checkedInvariants({ change, served }: Takeover, type: string, built: re
   const predicates = Object.entries(target?.predicates ?? {}).filter(
     ([name, digest]) => active?.predicates?.[name] !== digest,
   );
-  const names = [...predicates.map(([name]) => name), ...ranges.map(({ exclusion }) => exclusion.name)];
+  const names = [
+    ...predicates.map(([name]) => name),
+    ...Object.keys(target?.counters ?? {}),
+    ...ranges.map(({ exclusion }) => exclusion.name),
+  ];
   return `${names.length > 0 ? `the invariant "${names.join('" or "')}"` : "an invariant"} of ${type}`;
 }
 

@@ -27,11 +27,43 @@ test.each([
   ["balance: old.note ? old.balance : old.balance * 100", /^refused.*balance/],
   ['balance: old.kind === "loan" ? -old.balance : old.balance', /^refused.*balance/],
   ["pots: Object.fromEntries(Object.entries(old.pots).map(([k, v]) => [k, v * 100]))", /^refused.*pots/],
-  ["name: old.name.toLowerCase()", /^The upgrade of version 2 changes account\/name,/],
+  ["name: old.name.toLowerCase()", /^refused.*to keep note.*account\/name/],
   ["", /^$/],
 ])("a rollback past the upgrade {%s}", async (step, expected) => {
   const { first, version, judge } = bank();
   expect(await judge(first, [first, version({ note: text }, `note: "new", ${step}`)])).toMatch(expected);
+});
+
+test("a rollback past an upgrade that only normalises is allowed", async () => {
+  const { first, version, judge } = bank();
+  const second = version({}, "name: old.name.toLowerCase()");
+  expect(await judge(first, [first, second])).toMatch(/^The upgrade of version 2 changes account\/name,/);
+});
+
+test("no rollback keeps an object in a schema that does not allow what it writes", async () => {
+  const { first, version, judge, schemas } = bank();
+  const second = version({ note: text, name: text.max(5) }, 'note: ""');
+  expect(await judge(first, [first, second])).toMatch(/^refused.*keep the field note in schema 2/);
+  expect(await schemas.converted(first, second)).toEqual(["account"]);
+});
+
+test("a field in the items of an array prevents a rollback once an object has it", async () => {
+  const { stored, version, judge } = bank();
+  const cards = (more: z.ZodRawShape) => version({ cards: z.array(z.strictObject({ id: text, ...more })) });
+  const [first, second] = [cards({}), cards({ pin: text.optional() })];
+  stored.set("account/a", '{"cards":[{"id":"a"}]}');
+  expect(await judge(first, [first, second], [second.hash])).toBe("");
+  stored.set("account/b", '{"cards":[{"id":"a","pin":"1"}]}');
+  expect(await judge(first, [first, second])).toMatch(/^refused.*account\/b with the field cards\/\*\/pin/);
+});
+
+test("an upgrade does not drop a field that was rolled back without saying so", async () => {
+  const { stored, first, version, judge } = bank();
+  const second = version({ note: text.optional() });
+  stored.set("account/a", '{"note":"text"}');
+  expect(await judge(version({ iban: text }, 'iban: ""'), [second, first])).toMatch(/^refused.*note.*would drop/);
+  expect(await judge(version({ iban: text, note: text.optional() }, 'iban: ""'), [second, first])).toBe("");
+  expect(await judge(version({ iban: text }, 'iban: ""'), [first, second])).toBe("");
 });
 
 test("a schema number cannot be used again while an object is stored in it", async () => {
@@ -75,20 +107,17 @@ test("a version that converts values never runs beside its predecessor, but does
 });
 
 test("an optional field that was rolled back keeps its type while an object has it", async () => {
-  const { stored, first, version, judge, schemas } = bank();
+  const { stored, first: keeping, version, judge, schemas } = bank();
   const [second, other] = [version({ note: text.optional() }), version({ note: z.int().optional() })];
-  const dropping = { ...first, contract: { ...first.contract, dropsUnknownFields: true } };
+  const first = { ...keeping, contract: { ...keeping.contract, keepsUnknownFields: false } };
   stored.set("account/a", "{}");
-  expect(await judge(other, [second, dropping])).toBe("");
+  expect(await judge(other, [second, keeping])).toBe("");
   stored.set("account/b", '{"note":"text"}');
-  expect(await judge(dropping, [dropping, second])).toBe("");
-  expect(await judge(second, [second, dropping])).toBe("");
-  expect(await judge(other, [second, dropping])).toMatch(
+  expect(await judge(keeping, [keeping, second])).toBe("");
+  expect(await judge(second, [second, keeping])).toBe("");
+  expect(await judge(other, [second, keeping])).toMatch(
     /^refused: Version 2 has stored account\/b with the field note/,
   );
-  expect(await judge(first, [second, dropping])).toMatch(/^refused.*Deploy its source again/);
-  expect([await schemas.converted(first, second), await schemas.converted(dropping, second)]).toEqual([
-    ["account"],
-    [],
-  ]);
+  expect(await judge(first, [second, keeping])).toMatch(/^refused.*Deploy its source again/);
+  expect([await schemas.converted(first, second), await schemas.converted(keeping, second)]).toEqual([["account"], []]);
 });

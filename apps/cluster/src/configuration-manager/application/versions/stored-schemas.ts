@@ -1,7 +1,8 @@
 /** Judges a version against every schema in which objects may be stored, including those of versions that were rolled back. */
 import { join } from "node:path";
 import {
-  addedOptionalFields,
+  carryProblem,
+  consentTo,
   type ContractJson,
   declaredFields,
   hasFieldAt,
@@ -9,6 +10,7 @@ import {
   narrowings,
   type ObjectContract,
   storedProblems,
+  unknownFields,
 } from "@redoubt/application";
 import { parseStored, RecentlyUsed } from "@redoubt/shared";
 import type { ApplicationCheck } from "./types.ts";
@@ -62,7 +64,7 @@ export class StoredSchemas {
       for (const writer of writers) {
         // The active version was judged against these, and the target is judged against the active version.
         if (writer.type.version < Math.min(type.version, active?.type.version ?? 0)) continue;
-        const { problem, note } = await this.#compare(writer, reader, writers, active);
+        const { problem, note } = await this.#compare(writer, { ...reader, source: target }, writers, active);
         if (note !== undefined) found.notes.push({ ...about, message: note });
         if (problem === undefined) continue;
         const isWriting = writer === active || running.includes(writer.source.hash);
@@ -74,11 +76,13 @@ export class StoredSchemas {
       }
       const message = active && (await this.#leftoverField(target, type, active.type, served, running));
       if (message) found.problems.push({ ...about, field: "schema", message });
+      const dropped = active && (await this.#droppedField(target, type, active.type, served));
+      if (dropped) found.problems.push(consentTo({ ...about, field: "schema", message: dropped }));
     }
     return found;
   }
 
-  /** Objects keep a field that the active version does not know until they are rewritten, and no schema number shows it. */
+  /** Objects keep a field that the active version does not know, and no schema number shows it. */
   async #leftoverField(
     { contract }: Source,
     reader: ObjectContract,
@@ -92,33 +96,57 @@ export class StoredSchemas {
     for (const source of served) {
       const type = source.contract.objects[reader.type];
       if (!type?.schema || (reader.version < active.version && type.version !== reader.version)) continue;
-      for (const [name, { path, schema }] of declaredFields(type.schema)) {
+      for (const [name, { path, schema, isInArray }] of declaredFields(type.schema)) {
         const own = wanted.get(name);
-        const isMisread = own
+        const isHarmed = own
           ? !known.has(name) && narrowings(schema, own.schema).length > 0
-          : type.version === reader.version && !contract.dropsUnknownFields;
-        if (!isMisread) continue;
-        const evidence = running.includes(source.hash) ? `writes ${type.type}` : await this.#search(type, path);
+          : type.version === reader.version && (isInArray || !contract.keepsUnknownFields);
+        if (!isHarmed) continue;
+        const isWriting = running.includes(source.hash) && (own || !contract.keepsUnknownFields);
+        const evidence = isWriting ? `writes ${type.type}` : await this.#search(type, path);
         if (evidence === undefined) continue;
-        const remedy = own
-          ? "Give the field another name, or add an upgrade"
-          : "Deploy its source again under a higher version number";
-        return `Version ${source.contract.version} ${evidence} with the field ${name}, which version ${contract.version} would misread. ${remedy}.`;
+        const loss = isInArray
+          ? "could lose when it changes that array. Deploy a version that declares the field"
+          : "would drop. Deploy its source again under a higher version number";
+        const harm = own ? "would misread. Give the field another name, or add an upgrade" : loss;
+        return `Version ${source.contract.version} ${evidence} with the field ${name}, which version ${contract.version} ${harm}.`;
       }
     }
     return undefined;
   }
 
-  /** The types of which `before` must not rewrite what `after` has stored: it would fail, or they would be converted twice. */
+  /** An upgrade drops what its schema does not declare, and its author may not know of a field that was rolled back. */
+  async #droppedField(
+    { contract }: Source,
+    reader: ObjectContract,
+    active: ObjectContract,
+    served: readonly Source[],
+  ): Promise<string | undefined> {
+    for (const source of reader.version > active.version ? served : []) {
+      const type = source.contract.objects[reader.type];
+      if (!type || type.version < active.version || type.version >= reader.version || isReserved(type.type)) continue;
+      const unknown = unknownFields(reader, type);
+      for (const name of unknownFields(active, type).filter((each) => unknown.includes(each))) {
+        const evidence = await this.#search(type, declaredFields(type.schema).get(name)?.path);
+        if (evidence !== undefined)
+          return `Version ${source.contract.version} ${evidence} with the field ${name}, which the upgrade of version ${contract.version} would drop. Declare the field to keep it.`;
+      }
+    }
+    return undefined;
+  }
+
+  /** The types of which `before` must not rewrite what `after` has stored: it would fail, lose a field, or they would be converted twice. */
   async converted(before: Source, after: Source): Promise<string[]> {
     const types: string[] = [];
     for (const type of Object.keys(after.contract.objects)) {
       const [older, newer] = isReserved(type) ? [] : this.#writersOf(type, [before, after]);
-      if (older && newer?.source === after && (await this.#try(older, newer, older)).converted.length > 0)
-        types.push(type);
-      const [old, next] = [before, after].map(({ contract }) => contract.objects[type]);
-      if (old && old.version === next?.version && !before.contract.dropsUnknownFields && !isReserved(type))
-        if (addedOptionalFields(old.schema, next.schema)?.length) types.push(type);
+      const [old, next] = isReserved(type) ? [] : [before, after].map(({ contract }) => contract.objects[type]);
+      if (!old || !next || old.version > next.version) continue;
+      const unknown = unknownFields(old, next);
+      const trial = older && newer?.source === after ? await this.#try(older, newer, older) : undefined;
+      const isChanged = (unknown.length > 0 ? trial?.changed : trial?.converted)?.length;
+      const isInArray = unknown.some((name) => declaredFields(next.schema).get(name)?.isInArray);
+      if (isChanged || isInArray || carryProblem(before.contract, old, next)) types.push(type);
     }
     return types;
   }
@@ -132,7 +160,7 @@ export class StoredSchemas {
     return [...writers.values()].sort((one, other) => one.type.version - other.type.version);
   }
 
-  async #compare(writer: Writer, reader: Side, all: readonly Writer[], active: Writer | undefined): Promise<Finding> {
+  async #compare(writer: Writer, reader: Writer, all: readonly Writer[], active: Writer | undefined): Promise<Finding> {
     const [problem] = storedProblems(writer.type, reader.type);
     if (problem !== undefined) return { problem };
     const { version } = writer.type;
@@ -144,6 +172,13 @@ export class StoredSchemas {
     const [changed, converted] = [trial.changed.join(", "), trial.converted.join(", ")];
     if (isOlder) {
       if (converted) return { problem: `the upgrade converts ${converted}, and a rollback does not convert it back` };
+      const unkept = carryProblem(reader.source.contract, reader.type, writer.type);
+      if (unkept) return { problem: unkept };
+      const [added] = unknownFields(reader.type, writer.type);
+      if (changed && added)
+        return {
+          problem: `objects stay in that schema to keep ${added}, so the upgrade would not correct the ${changed} that it writes`,
+        };
       return changed ? { note: `The ${upgrade} changes ${changed}, and a rollback does not undo that.` } : {};
     }
     if (reader.type.version > version && trial.misshapen.length > 0)

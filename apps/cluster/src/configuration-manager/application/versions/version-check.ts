@@ -61,11 +61,11 @@ export class VersionChecks {
     const { source: hash, change, served, number, obstacle } = takeover;
     const [before, after] = [this.#sourceOf(current), this.#sourceOf(hash)];
     const { problems: found, notes } = compareContracts(before.contract, after.contract, { isInUse });
-    const consents = found.filter((each) => "accept" in each);
+    const stored = await this.#misreadings(after);
+    const consents = [...found, ...stored.problems].filter((each): each is Consent => "accept" in each);
     const problems = found.filter((each) => !("accept" in each));
     const waived = problems.filter(({ where }) => hasNoClients && where.startsWith("operation "));
     const back = planTakeover([...served, change.contract], before.hash, before.contract, number + 1);
-    const stored = await this.#misreadings(after);
     const misreadings = await this.#schemas.judge(before, [before, after]);
     return {
       hash,
@@ -75,7 +75,9 @@ export class VersionChecks {
         ...requiredEdits(after.contract).map((edit) => ({ ...edit, isEdit: true as const })),
         ...(hasNoClients ? [] : unaccepted(consents, accept)),
         ...problems.filter((problem) => !waived.includes(problem)),
-        ...stored.problems.filter(({ where }) => !problems.some((problem) => problem.where === where)),
+        ...stored.problems.filter(
+          ({ where, accept }) => !accept && !problems.some((problem) => problem.where === where),
+        ),
         ...(obstacle === undefined ? [] : [{ where: "contract", field: "indexes", message: obstacle }]),
       ],
       consents: hasNoClients ? [] : consents,

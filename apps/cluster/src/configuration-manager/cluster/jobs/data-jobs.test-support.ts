@@ -32,11 +32,12 @@ export function indexBuild(): Boot {
     const state = { askAny: (query: never) => outside(() => answer(query)) };
     const parts = { jobs, state, database: database(store), request: (sent: never) => outside(() => call(sent)) };
     const publish = () => send(() => Object.assign(orders, { regulator: builds.proposed?.order ?? orders.regulator }));
-    const builds: IndexBuilds = new IndexBuilds(parts as never, {
+    const builds: IndexBuilds = new IndexBuilds({ ...parts, folder: "" } as never, {
       order: () => orders.recorded,
       status: () => ({ order: orders.regulator }) as never,
       notLoadedOn: () => [],
       publish,
+      contractOf: () => contract,
       commit: () => outside(() => void Object.assign(orders, { recorded: 1 })),
     });
     builds.open({ settings });

@@ -23,8 +23,8 @@ const hook = (secret: string, verify: Omit<RouteVerification, "secret">) => {
 };
 const stripe = hook("stripe", { scheme: "stripe" });
 const operations = {
-  github: hook("github", { scheme: "github" }),
-  delivery: hook("delivery", { scheme: "github", identifyBy: "delivery" }),
+  github: hook("github", { scheme: "github", identifyBy: "body" }),
+  delivery: hook("delivery", { scheme: "github" }),
   svix: hook("svix", { scheme: "standard-webhooks" }),
   stripe: { ...stripe, input: z.object({ event }), route: { ...stripe.route, body: "event" } },
 };
@@ -106,4 +106,6 @@ it("identifies events as the scheme and the route say", () => {
   expect(distinct(post("delivery", "{}", as("1")), post("delivery", "{ }", as("1")))).toBe(2);
   expect(post("delivery", "{}", as("1")).keepMs).toBe(30 * 86_400_000);
   expect(post("delivery", "{}").detail).toContain("X-GitHub-Delivery");
+  expect(distinct(post("stripe", '{"id":1}'), post("stripe", '{"id":2}'))).toBe(2);
+  expect(post("stripe", "{}")).toMatchObject({ status: 400, detail: expect.stringContaining("field id is required") });
 });

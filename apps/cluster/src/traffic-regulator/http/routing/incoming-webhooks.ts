@@ -17,7 +17,7 @@ import { canonicalJson, LIMITS, OUTBOX_PRINCIPAL, type WebhookSecretsMessage } f
 import type { Answer } from "../../../adapters/http/http-problems.ts";
 import type { HttpRequest } from "../../../adapters/http/request-parser.ts";
 import type { Selection } from "../../../adapters/http/strict-json.ts";
-import { eventIdOf, verifyWebhook } from "../../../adapters/webhook/signatures.ts";
+import { verifyWebhook } from "../../../adapters/webhook/signatures.ts";
 import type { OwnRoute } from "../../../applications/routes/route-table.ts";
 import type { ServedContract } from "../../../applications/served-contract.ts";
 import { invalidInput, mediaTypeProblem, type ParsedInput, parseBody, tooLarge } from "../request-input.ts";
@@ -61,6 +61,24 @@ function selectionOf(
       return (path) => isKept(bodyField === undefined ? path : [bodyField, ...path]);
     },
   };
+}
+
+interface Delivery extends Pick<HttpRequest, "fields"> {
+  readonly signedId: string | undefined;
+  readonly body: Buffer;
+  readonly event: unknown;
+}
+
+/** What is the same in every delivery of an event, and in no other event. Undefined if the provider sent nothing of the kind. */
+function eventIdOf({ scheme, identifyBy }: RouteVerification, { signedId, fields, body, event }: Delivery) {
+  if (scheme !== "github") {
+    const id = scheme === "stripe" ? (event as { readonly id?: unknown } | null)?.id : signedId;
+    return typeof id === "number" || (typeof id === "string" && id !== "") ? `id ${id}` : undefined;
+  }
+  // GitHub does not sign its ID. The body counts too, so that a replay under a forged ID cannot displace another event.
+  const digest = `body ${createHash("sha256").update(body).digest("hex")}`;
+  if (identifyBy === "body") return digest;
+  return fields.githubDelivery ? `${digest} ${fields.githubDelivery}` : undefined;
 }
 
 export class IncomingWebhooks {
@@ -108,11 +126,6 @@ export class IncomingWebhooks {
     const secrets = known.map(({ secret }) => secret);
     const signed = verifyWebhook({ scheme, secrets, toleranceSeconds, now }, fields, body);
     if (!signed.ok) return refuse(problemResponse("unauthenticated", { detail: signed.error }), signed.error);
-    const isByDelivery = verify.identifyBy === "delivery";
-    if (isByDelivery && !fields.githubDelivery) {
-      const detail = "The header X-GitHub-Delivery is required.";
-      return refuse(problemResponse("malformed-request", { detail }), detail);
-    }
     const toInput = (value: unknown): unknown => {
       const sent = route.bodyField === undefined ? value : { [route.bodyField]: value };
       return withPublicUrl(sent, routes.publicUrlFieldsOf(route.operation), publicUrl);
@@ -124,9 +137,12 @@ export class IncomingWebhooks {
     const problems = validateValue(route.operation, event);
     if (problems.length > 0)
       return refuse(problemOf(invalidInput(problems)), "The event does not match the operation's input schema.");
-    // The body always counts, so that a replay under a forged delivery ID cannot displace another event.
-    const eventId = eventIdOf(scheme, signed.value, body, parsed.value);
-    const receipt = receiptOf(contract, queue, isByDelivery ? `${eventId} ${fields.githubDelivery}` : eventId, event);
+    const eventId = eventIdOf(verify, { signedId: signed.value, fields, body, event: parsed.value });
+    if (eventId === undefined) {
+      const detail = `${scheme === "github" ? "The header X-GitHub-Delivery" : "The field id"} is required, to tell a new event from a repeated one.`;
+      return refuse(problemResponse("malformed-request", { detail }), detail);
+    }
+    const receipt = receiptOf(contract, queue, eventId, event);
     if (!receipt.ok) {
       const detail = `The event cannot be stored: ${receipt.error}.`;
       return refuse(problemResponse("too-large", { detail }), TOO_LARGE);

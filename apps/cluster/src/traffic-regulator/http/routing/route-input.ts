@@ -34,7 +34,10 @@ export function routeInput(
   const problem =
     overrideIn(unread, route.methods) ??
     route.fields.problemIn("query string", unread.keys(), value) ??
-    (route.readsBody ? undefined : route.fields.problemIn("body", namesIn(body), value));
+    (route.readsBody ? undefined : route.fields.problemIn("body", namesIn(body), value)) ??
+    route.fields.emptyFilterIn(parameters.empty) ??
+    route.fields.unknownIn("query string", unread.keys()) ??
+    (route.readsBody ? route.fields.unknownInBody(fromBody.value) : route.fields.unknownIn("body", namesIn(body)));
   if (problem) return invalidInput([problem]);
   // A query string has no way to write an empty array.
   for (const { name, isArray, isRequired } of route.query)
@@ -50,9 +53,13 @@ export function operationInput(
   body: Buffer,
 ): ParsedInput {
   const parsed = mediaTypeProblem(fields) ?? parseBody(body);
-  if (query === "" || !parsed.ok || !isObject(parsed.value)) return parsed;
+  if (!parsed.ok || !isObject(parsed.value)) return parsed;
   const unread = splitQuery(query);
-  const problem = overrideIn(unread, ["POST"]) ?? known?.problemIn("query string", unread.keys(), parsed.value);
+  const problem =
+    overrideIn(unread, ["POST"]) ??
+    known?.problemIn("query string", unread.keys(), parsed.value) ??
+    known?.unknownIn("query string", unread.keys()) ??
+    known?.unknownInBody(parsed.value);
   return problem ? invalidInput([problem]) : parsed;
 }
 

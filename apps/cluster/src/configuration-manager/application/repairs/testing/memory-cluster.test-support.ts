@@ -51,7 +51,7 @@ async function runHandler({ operation, input, principal, now, seed }: Facts, rea
   const parsed = (object: string): unknown => JSON.parse(read(object) ?? "null");
   const deriveId = (label: string): string => derivedId(sha256, seed, label);
   const run = { contract, handlers, operation, input: JSON.parse(input), principal, now, requestId: "", deriveId };
-  return storedOutput(contract, operation, await runOperation({ ...run, read: parsed }));
+  return storedOutput(contract, operation, await runOperation({ ...run, read: parsed }), read);
 }
 
 /** Adds the index writes, unless a page is missing. Undefined if a unique value is taken. */
