@@ -27,7 +27,9 @@ export type LoadPolicy = {
 /** Callers and operations that are listed by load, heaviest first. @limit Administration */
 export const HEAVIEST_REPORTED_MAX = 20;
 
-/** Rates are moving averages over about a minute. */
+/** The reported rates are those of this many whole seconds before the present one. */
+export const LOAD_WINDOW_SECONDS = 5;
+
 export type LoadFigures = {
   readonly name: string;
   readonly costPerSecond: number;

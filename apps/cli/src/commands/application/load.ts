@@ -41,7 +41,7 @@ function printFigures(scope: LoadScope, rows: readonly LoadFigures[]): void {
 
 export function registerLoad(program: Command): void {
   const load = program.command("load").description("see the heaviest callers, and set weights and rate limits");
-  subcommand(load, "show", "list the classes and the heaviest callers and operations of the last minute").action(
+  subcommand(load, "show", "list the classes and the heaviest callers and operations, with their rates over five seconds").action(
     async (options: CommonOptions) => {
       const view = await apiOf(options.data).load.show.query();
       if (options.json) return printJson(view);

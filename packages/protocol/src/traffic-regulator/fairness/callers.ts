@@ -10,7 +10,7 @@ import {
   type LoadReport,
 } from "@redoubt/shared";
 import { Policies } from "./policies.ts";
-import { Streak, USAGE_MS, Usage } from "./usage.ts";
+import { Streak, Usage } from "./usage.ts";
 
 /** A caller is heavy if its demand is this many times that of another active caller. @limit Rate limits */
 const HEAVY_RATIO = 6;
@@ -29,7 +29,9 @@ const ACTIVE_MS = 1_000;
 const STAYS_NEW_MS = 3_600_000;
 /** Above this number, callers without requests in progress are forgotten. */
 const CALLERS_MAX = 20_000;
-const DECAY_EVERY_MS = 1_000;
+/** How long an idle caller or operation stays in the report. A caller is remembered twice as long. */
+const LISTED_MS = 60_000;
+const FORGET_EVERY_MS = 1_000;
 
 /** A caller, or a class of them. */
 class Party extends Usage {
@@ -123,9 +125,7 @@ export class Callers {
   /** At the last sample: of all active callers, and of the established users and clients. */
   #lightest = new Lightest();
   #lightestProven = new Lightest();
-  #decayedAt: number | undefined;
-  /** The time that the usage covers, decayed like it. */
-  #usageMs = 0;
+  #forgottenAt: number | undefined;
 
   get isEmpty(): boolean {
     return this.#callers.size === 0;
@@ -221,18 +221,12 @@ export class Callers {
     }
   }
 
-  /** Ages the usage, and forgets idle callers. */
-  decay(now: number): void {
-    this.#decayedAt ??= now;
-    const elapsedMs = now - this.#decayedAt;
-    if (elapsedMs < DECAY_EVERY_MS) return;
-    const factor = Math.exp(-elapsedMs / USAGE_MS);
-    this.#decayedAt = now;
-    this.#usageMs = (this.#usageMs + elapsedMs) * factor;
-    for (const usage of [...Object.values(this.#classes), ...this.#operations.values()]) usage.decay(factor);
+  forgetIdle(now: number): void {
+    this.#forgottenAt ??= now;
+    if (now - this.#forgottenAt < FORGET_EVERY_MS) return;
+    this.#forgottenAt = now;
     for (const caller of this.#callers.values()) {
-      caller.decay(factor);
-      const isOld = now - caller.activeAt > 2 * USAGE_MS && caller.refused < 1;
+      const isOld = now - Math.max(caller.activeAt, caller.usedAt) > 2 * LISTED_MS;
       if ((!isOld && this.#callers.size <= CALLERS_MAX) || caller.running + caller.waiting > 0) continue;
       this.#callers.delete(caller.name);
       this.#active.delete(caller);
@@ -240,21 +234,22 @@ export class Callers {
   }
 
   report(now: number): LoadReport {
-    const seconds = Math.max(1, (this.#usageMs + now - (this.#decayedAt ?? now)) / 1_000);
-    const heaviest = <Each extends Usage>(all: Iterable<Each>): Each[] =>
+    const heaviest = <Each extends Usage>(all: Iterable<Each>) =>
       [...all]
-        .filter(({ requests, refused, waiting }) => requests + refused + waiting >= 0.1)
+        .filter(({ usedAt, waiting }) => now - usedAt <= LISTED_MS || waiting > 0)
+        .map((usage) => ({ usage, figures: usage.figures(now) }))
         .sort(
-          (one, other) => Number(other.heldBack.isOn(now)) - Number(one.heldBack.isOn(now)) || other.cost - one.cost,
+          ({ figures: one, usage: first }, { figures: other, usage: second }) =>
+            Math.sign(other.heldBackSeconds) - Math.sign(one.heldBackSeconds) ||
+            other.costPerSecond - one.costPerSecond ||
+            other.refusedPerSecond - one.refusedPerSecond ||
+            second.usedAt - first.usedAt,
         )
         .slice(0, HEAVIEST_REPORTED_MAX);
     return {
-      classes: Object.values(this.#classes).map((group) => group.figures(seconds, now)),
-      callers: heaviest(this.#callers.values()).map((caller) => ({
-        class: caller.class,
-        ...caller.figures(seconds, now),
-      })),
-      operations: heaviest(this.#operations.values()).map((usage) => usage.figures(seconds, now)),
+      classes: Object.values(this.#classes).map((group) => group.figures(now)),
+      callers: heaviest(this.#callers.values()).map(({ usage, figures }) => ({ class: usage.class, ...figures })),
+      operations: heaviest(this.#operations.values()).map(({ figures }) => figures),
     };
   }
 }

@@ -133,7 +133,7 @@ export class Scheduler<Key> {
       policies.waitMs("class", caller.class, now),
       policies.waitMs("operation", request.operation, now),
     );
-    if (waitMs > 0) for (const usage of usages) usage.refused++;
+    if (waitMs > 0) for (const usage of usages) usage.refused(now);
     return waitMs;
   }
 
@@ -181,7 +181,7 @@ export class Scheduler<Key> {
 
   #shed(turn: Turn, now: number): Turn {
     this.#countWaiting(turn, -1, now);
-    for (const usage of turn.usages) usage.refused++;
+    for (const usage of turn.usages) usage.refused(now);
     if (!this.isStalled(now)) noteHeldBack(turn, now);
     return turn;
   }
@@ -222,10 +222,7 @@ export class Scheduler<Key> {
     turn.caller.running--;
     this.callers.addDemand(turn.caller, -turn.demand, now);
     const cost = measured ? this.#measure(turn, seat, measured, now) : seat.cost;
-    for (const usage of turn.usages) {
-      usage.cost += cost;
-      usage.requests++;
-    }
+    for (const usage of turn.usages) usage.ended(cost, now);
   }
 
   #measure(turn: Turn, seat: Seat, { work, replyCharacters, kind }: Measured, now: number): number {
@@ -250,7 +247,7 @@ export class Scheduler<Key> {
     const isServing = !this.isStalled(now);
     // The demand that builds up during a stall stays out of the averages.
     this.callers.judge(now, isServing ? Math.min(now - this.#reviewedAt, STALL_MS) : 0);
-    this.callers.decay(now);
+    this.callers.forgetIdle(now);
     this.#reviewedAt = now;
     for (const running of this.#running.values())
       if (running.turn.caller.isHeldBack && running.seat.heavyCost === 0)

@@ -1,5 +1,6 @@
 /** The inputs of the most recent verified requests, for backtests. L2 itself keeps only replies. */
 import { isSystemPrincipal, type LoggedInput } from "@redoubt/shared";
+import { GENESIS_OPERATION } from "../../application-port.ts";
 import type { AdmittedRecord } from "../types.ts";
 
 /** Verified requests whose inputs the regulator keeps in memory for backtests. @limit Screening rules */
@@ -26,13 +27,14 @@ export class VerifiedInputs {
     return this.#end;
   }
 
-  /** Leaves out the cluster's own requests. */
   add({ requestId, clientId, address, operation, inputText, inputDigest, admittedAt }: AdmittedRecord): void {
-    if (operation.startsWith("$") || isSystemPrincipal(clientId)) return;
     this.#push({ requestId, clientId, address, operation, inputText, inputDigest, at: admittedAt });
   }
 
+  /** Leaves out the cluster's own requests, which no rule sees. */
   #push(input: LoggedInput): void {
+    const { operation, clientId } = input;
+    if (operation.startsWith("$") || operation === GENESIS_OPERATION || isSystemPrincipal(clientId)) return;
     this.#characters += input.inputText.length;
     while (this.#end - this.#first >= BACKTEST_REQUESTS_MAX || this.#characters > BACKTEST_CHARACTERS_MAX)
       this.#dropOldest();
