@@ -27,13 +27,17 @@ export function checkPeople(cluster: LocalCluster) {
   });
   check("a second factor is required until it is reset", [invited], async () => {
     const { json: offer } = await browser.ask("auth/two-factor/enable", { password: PASSWORD });
-    const code = () => ({ code: oneTimeCode(new URL(offer.totpURI).searchParams.get("secret") ?? "") });
-    expect((await browser.ask("auth/two-factor/verify-totp", code())).status).toBe(200);
+    const code = (atMs?: number) => ({
+      code: oneTimeCode(new URL(offer.totpURI).searchParams.get("secret") ?? "", atMs),
+    });
+    const first = code();
+    expect((await browser.ask("auth/two-factor/verify-totp", first)).status).toBe(200);
     await people("log-out", EMAIL);
     expect((await whoAmI()).status, "after the end of all sessions").toBe(401);
     expect((await logIn()).json.twoFactorRedirect).toBe(true);
     expect((await whoAmI()).status, "with the password alone").toBe(401);
-    expect((await browser.ask("auth/two-factor/verify-totp", code())).status).toBe(200);
+    expect((await browser.ask("auth/two-factor/verify-totp", first)).status, "a used code").toBe(401);
+    expect((await browser.ask("auth/two-factor/verify-totp", code(Date.now() + 30_000))).status).toBe(200);
     expect((await whoAmI()).status).toBe(200);
     await people("log-out", EMAIL);
     await people("reset-second-factor", EMAIL);

@@ -85,7 +85,7 @@ test("@long an invited user sets up a second factor, and is logged out when an a
   };
   await logOut();
   await typePassword(ines);
-  await ines.getByLabel("Code").fill(oneTimeCode(key));
+  await ines.getByLabel("Code").fill(oneTimeCode(key, Date.now() + 30_000));
   await ines.getByRole("button", { name: "Continue" }).click();
   await waitUntilLive(ines);
   await logOut();

@@ -15,9 +15,9 @@ import { twoFactor } from "better-auth/plugins/two-factor";
 import { environment } from "../env";
 import { minPasswordLength } from "../text/password";
 import { consoleOrigins, publicAddress, singleSignOnSettings, trustedProxies } from "./endpoints";
-import { FailureGuard } from "./failure-guard";
 import { fromClient, hostOf } from "./forwarded";
 import { logInAudit, recordChosenPassword, recordStopped } from "./log-in-audit";
+import { logInLimits, sessionOptions, withWait } from "./log-in-limits";
 import { passkeys } from "./passkeys";
 import { accessControl, people } from "./roles";
 import { withCookiesFor } from "./secure-cookies";
@@ -26,32 +26,12 @@ import { singleSignOn } from "./single-sign-on";
 /** Must match apps/cluster/src/configuration-manager/api/authentication.ts. */
 const tokenIssuer = "redoubt-console";
 const tokenAudience = "redoubt-administration";
-const sessionSeconds = 12 * 60 * 60;
 
 let database: AuthClient | undefined;
 
-/** Per e-mail address, whether or not the account exists. */
-const signInGuard = new FailureGuard({ failuresMax: 10, windowMs: 5 * 60_000, namesMax: 10_000 });
-
-function signInName(path: string, body: unknown): string | null {
-  if (path !== "/sign-in/email" || typeof body !== "object" || body === null || !("email" in body)) return null;
-  return String(body.email).trim().toLowerCase().slice(0, 254);
-}
-
-const beforeEach = createAuthMiddleware(async ({ path, body }) => {
+const beforeEach = createAuthMiddleware(async ({ path }) => {
   // Users are changed only through the manager, which audits the change.
   if (path.startsWith("/admin/")) throw new APIError("NOT_FOUND", { message: "Use the page People." });
-  const name = signInName(path, body);
-  if (name !== null && signInGuard.waitMs(name, Date.now()) > 0) {
-    throw new APIError("TOO_MANY_REQUESTS", { message: "Too many attempts for this address." });
-  }
-});
-
-const afterSignIn = createAuthMiddleware(async ({ path, body, context }) => {
-  const name = signInName(path, body);
-  if (name === null) return;
-  if (context.returned instanceof APIError) signInGuard.failed(name, Date.now());
-  else signInGuard.succeeded(name);
 });
 
 /** @param address where people are whom it serves */
@@ -77,7 +57,7 @@ function create(address: URL) {
     },
     // The manager creates invitation and reset links and stores them in the same way.
     verification: { storeIdentifier: "hashed" },
-    session: { expiresIn: sessionSeconds, updateAge: sessionSeconds / 4 },
+    session: sessionOptions,
     rateLimit: {
       enabled: true,
       storage: "database",
@@ -89,7 +69,7 @@ function create(address: URL) {
         "/single-sign-on/begin": { window: 60, max: 60 },
       },
     },
-    hooks: { before: beforeEach, after: afterSignIn },
+    hooks: { before: beforeEach },
     telemetry: { enabled: false },
     advanced: {
       // Cookies ignore ports: two clusters on one machine would otherwise log each other out.
@@ -100,6 +80,7 @@ function create(address: URL) {
     },
     plugins: [
       twoFactor(),
+      logInLimits,
       admin({ ac: accessControl, roles: people, defaultRole: "viewer", adminRoles: ["admin"] }),
       jwt({
         jwks: { rotationInterval: 30 * 24 * 60 * 60, gracePeriod: 24 * 60 * 60 },
@@ -147,7 +128,7 @@ export async function answerLogIn(received: Request): Promise<Response> {
   const { handler, records } = auth(address);
   const response = await handler(request);
   await recordStopped(records, request, response);
-  return withCookiesFor(request, response);
+  return withCookiesFor(request, await withWait(response));
 }
 
 /** The manager token for the session in these headers; null when nobody is logged in. */

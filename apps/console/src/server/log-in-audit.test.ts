@@ -1,57 +1,24 @@
 import { base32 } from "@better-auth/utils/base32";
 import { createOTP } from "@better-auth/utils/otp";
-import { betterAuth } from "better-auth";
-import { memoryAdapter } from "better-auth/adapters/memory";
-import { twoFactor } from "better-auth/plugins/two-factor";
-import { beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { type LogInService, logInService, origin, password } from "./log-in.test-support.ts";
 import { type LogInRecords, logInAudit, recordStopped } from "./log-in-audit.ts";
 
 const email = "ada@example.org";
-const password = "a long enough password";
-const origin = "http://localhost:7401";
 let told: string[];
-let auth: ReturnType<typeof service>;
 
 const records: LogInRecords = {
   add: async ({ person, action, address, sentence }) => void told.push(`${action} ${person} ${address}: ${sentence}`),
   refuse: async ({ address, sentence }) => void told.push(`login.refuse ${address}: ${sentence}`),
 };
 
-const tables = ["user", "session", "account", "verification", "twoFactor"];
-
-const service = () =>
-  betterAuth({
-    baseURL: origin,
-    secret: "a secret of this test, long enough",
-    database: memoryAdapter(Object.fromEntries(tables.map((name) => [name, []]))),
-    emailAndPassword: { enabled: true, autoSignIn: false },
-    rateLimit: { enabled: false },
-    logger: { disabled: true },
-    plugins: [twoFactor(), logInAudit(records)],
-  });
-
-/** One browser: it keeps its cookies. */
-function browser() {
-  const cookies = new Map<string, string>();
-  return async (path: string, body: object) => {
-    const cookie = [...cookies].map(([name, value]) => `${name}=${value}`).join("; ");
-    const headers = { "content-type": "application/json", origin, cookie, "x-forwarded-for": "10.0.0.1" };
-    const request = new Request(`${origin}/api/auth${path}`, { method: "POST", headers, body: JSON.stringify(body) });
-    const response = await auth.handler(request);
-    for (const line of response.headers.getSetCookie()) {
-      const [, name = "", value = ""] = /^([^=]+)=([^;]*)/.exec(line) ?? [];
-      if (value === "" || /max-age=0/i.test(line)) cookies.delete(name);
-      else cookies.set(name, value);
-    }
-    return response.json();
-  };
-}
+let browser: LogInService["browser"];
 
 beforeEach(async () => {
-  auth = service();
-  await auth.api.signUpEmail({ body: { email, password, name: "Ada" } });
+  ({ browser } = await logInService(email, logInAudit(records)));
   told = [];
 });
+afterEach(() => void vi.useRealTimers());
 
 test("a log-in, its end, and refusals with their cause are recorded, and nothing that was typed", async () => {
   const call = browser();
@@ -81,6 +48,7 @@ test("a second factor is recorded when it is set up, asked for and removed; the 
   await other("/sign-in/email", { email, password });
   await other("/two-factor/verify-totp", { code: "000000" });
   await other("/two-factor/verify-backup-code", { code: backupCodes[0] });
+  vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 30_000 });
   await call("/sign-in/email", { email, password });
   await call("/two-factor/verify-totp", { code: await code() });
   await call("/revoke-other-sessions", {});

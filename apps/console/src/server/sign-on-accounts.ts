@@ -29,7 +29,7 @@ export interface Admission {
  */
 const INVITED = "invited";
 const CLAIM = "claim";
-export const isByClaim = ({ scope }: Account): boolean => scope?.split(":")[0] === CLAIM;
+const isByClaim = ({ scope }: Account): boolean => scope?.split(":")[0] === CLAIM;
 
 /** Matches the user by the provider's stable subject ID, or on first login by a verified e-mail address. */
 export async function admit(

@@ -174,20 +174,6 @@ test.each([
   expect(await halWith(["staff"])).toBe(expected);
 });
 
-test("use extends the session of an invited user, but not of one whom a claim admits", async () => {
-  const { internalAdapter } = await auth.$context;
-  const [ofHal, ofAda]: [Cookies, Cookies] = [new Map(), new Map()];
-  await halWith(["admins"], ofHal);
-  await invite("ada@example.org");
-  await logIn("ada", undefined, ofAda);
-  const expiresAt = new Date(Date.now() + 3_600_000);
-  const isExtended = async (cookies: Cookies): Promise<boolean> => {
-    await internalAdapter.updateSession((await sessionOf(cookies))?.session.token ?? "", { expiresAt });
-    return Number((await sessionOf(cookies))?.session.expiresAt) !== Number(expiresAt);
-  };
-  expect([await isExtended(ofAda), await isExtended(ofHal)]).toEqual([true, false]);
-});
-
 test("configured scopes are requested, and the claim's scope is dropped if the provider refuses it", async () => {
   await invite("ada@example.org");
   settings = { issuer: provider.issuer, ...provider.client, claim: "teams", roles: { a: "admin" }, scopes: ["more"] };

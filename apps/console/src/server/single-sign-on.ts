@@ -18,7 +18,7 @@ import {
   newBeginning,
 } from "./identity-provider";
 import { type LogInRecords, recordNewRole, originOf } from "./log-in-audit";
-import { admit, isByClaim, Refused, type SignOnProblem } from "./sign-on-accounts";
+import { admit, Refused, type SignOnProblem } from "./sign-on-accounts";
 
 const COOKIE = "single_sign_on";
 const BEGIN = "/api/auth/single-sign-on/begin";
@@ -108,28 +108,9 @@ export function singleSignOn({ settings, address, records }: SingleSignOnParts) 
   });
   return {
     id: "single-sign-on",
-    init: withFixedSessions,
     endpoints: { beginSingleSignOn: begin, endSingleSignOn: end },
   } satisfies BetterAuthPlugin;
 }
-
-/** Only a login shows a change of the claim, so use does not extend the sessions of a user whom a claim admits. */
-const withFixedSessions: NonNullable<BetterAuthPlugin["init"]> = () => ({
-  options: {
-    databaseHooks: {
-      session: {
-        update: {
-          async before(_, call) {
-            const session = call?.context.session?.session;
-            if (!session) return;
-            const accounts = await call.context.internalAdapter.findAccounts(session.userId);
-            return accounts.some(isByClaim) ? { data: { expiresAt: session.expiresAt } } : undefined;
-          },
-        },
-      },
-    },
-  },
-});
 
 function refusalOf(error: unknown): { problem: SignOnProblem; sentence: string } {
   if (error instanceof Refused) return { problem: error.problem, sentence: error.message };

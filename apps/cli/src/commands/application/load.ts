@@ -41,21 +41,23 @@ function printFigures(scope: LoadScope, rows: readonly LoadFigures[]): void {
 
 export function registerLoad(program: Command): void {
   const load = program.command("load").description("see the heaviest callers, and set weights and rate limits");
-  subcommand(load, "show", "list the classes and the heaviest callers and operations, with their rates over five seconds").action(
-    async (options: CommonOptions) => {
-      const view = await apiOf(options.data).load.show.query();
-      if (options.json) return printJson(view);
-      const { usage, passwords, policies } = view;
-      if (!usage) note("no traffic regulator is reporting its load");
-      printFigures("class", usage?.classes ?? []);
-      printFigures("caller", usage?.callers ?? []);
-      printFigures("operation", usage?.operations ?? []);
-      if (passwords?.waiting)
-        print(`${passwords.waiting} password checks are waiting, the most from ${passwords.addresses.join(", ")}`);
-      if (policies.length === 0) print("no weight or rate limit is set");
-      for (const policy of policies) print(`${policy.scope} ${policy.name}: ${describeLoadPolicy(policy)}`);
-    },
-  );
+  subcommand(
+    load,
+    "show",
+    "list the classes and the heaviest callers and operations, with their rates over five seconds",
+  ).action(async (options: CommonOptions) => {
+    const view = await apiOf(options.data).load.show.query();
+    if (options.json) return printJson(view);
+    const { usage, passwords, policies } = view;
+    if (!usage) note("no traffic regulator is reporting its load");
+    printFigures("class", usage?.classes ?? []);
+    printFigures("caller", usage?.callers ?? []);
+    printFigures("operation", usage?.operations ?? []);
+    if (passwords?.waiting)
+      print(`${passwords.waiting} password checks are waiting, the most from ${passwords.addresses.join(", ")}`);
+    if (policies.length === 0) print("no weight or rate limit is set");
+    for (const policy of policies) print(`${policy.scope} ${policy.name}: ${describeLoadPolicy(policy)}`);
+  });
   withSubject(subcommand(load, "set", "replace the weight and rate limit of a caller, a class or an operation"))
     .option("--weight <number>", "its share of a busy cluster, from 0.01 to 100", weight)
     .option("--rate <requests/time>", "refuse its requests beyond this rate, such as 100/10s", rate)

@@ -1,7 +1,7 @@
 "use client";
+import { useMutation } from "@tanstack/react-query";
 import { useRouter } from "next/navigation";
-import { useState } from "react";
-import { authClient, authProblem } from "@/live/auth-client";
+import { authCall, authClient } from "@/live/auth-client";
 import type { OwnSession } from "@/server/session";
 import { inert } from "@/text/inert";
 import { ConfirmButton } from "@/ui/forms/confirm";
@@ -12,11 +12,11 @@ import { browserName } from "../people/words";
 
 export function OwnSessions({ sessions }: { sessions: readonly OwnSession[] }) {
   const router = useRouter();
-  const [problem, setProblem] = useState<string | null>(null);
-  async function end(call: Parameters<typeof authProblem>[0]) {
-    setProblem(await authProblem(call));
-    router.refresh();
-  }
+  const end = useMutation({
+    mutationFn: (token: string | undefined) =>
+      authCall(token === undefined ? authClient.revokeOtherSessions() : authClient.revokeSession({ token })),
+    onSettled: () => router.refresh(),
+  });
   return (
     <Section
       id="sessions"
@@ -28,7 +28,7 @@ export function OwnSessions({ sessions }: { sessions: readonly OwnSession[] }) {
             question="Revoke all other sessions?"
             consequence="You are logged out everywhere but here."
             action="Revoke sessions"
-            onConfirm={() => void end(authClient.revokeOtherSessions())}
+            onConfirm={() => end.mutate(undefined)}
           >
             Revoke all others
           </ConfirmButton>
@@ -56,7 +56,7 @@ export function OwnSessions({ sessions }: { sessions: readonly OwnSession[] }) {
                     question="Revoke this session?"
                     consequence="You are logged out in that browser."
                     action="Revoke session"
-                    onConfirm={() => void end(authClient.revokeSession({ token }))}
+                    onConfirm={() => end.mutate(token)}
                   >
                     Revoke
                   </ConfirmButton>
@@ -66,9 +66,9 @@ export function OwnSessions({ sessions }: { sessions: readonly OwnSession[] }) {
           ))}
         </tbody>
       </Table>
-      {problem !== null && (
+      {end.error && (
         <p role="alert" className="mt-2 text-bad text-xs">
-          {problem}
+          {end.error.message}
         </p>
       )}
     </Section>

@@ -1,28 +1,24 @@
 "use client";
-import { useRouter } from "next/navigation";
-import { type FormEvent, useState } from "react";
-import { authClient, authProblem, authSentence } from "@/live/auth-client";
+import { authCall, authClient } from "@/live/auth-client";
 import type { OwnPasskey } from "@/server/session";
 import { inert } from "@/text/inert";
-import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
-import { Dialog } from "@/ui/dialog";
 import { TextField } from "@/ui/field";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
-import { PasswordPrompt } from "./password-prompt";
+import { ownPassword, PasswordPrompt } from "./password-prompt";
+import { useDone } from "./use-done";
 
-const confirm = (password: string) =>
-  authProblem(authClient.$fetch("/verify-password", { method: "POST", body: { password } }));
+const post = (path: string, body: object) => authCall(authClient.$fetch(path, { method: "POST", body }));
 
 export function Passkeys({ passkeys }: { passkeys: readonly OwnPasskey[] }) {
-  const [isAdding, setAdding] = useState(false);
-  const [removed, setRemoved] = useState<OwnPasskey | null>(null);
   const add = (
-    <Button size="sm" onClick={() => setAdding(true)}>
+    <DialogButton size="sm" action="passkey" dialog={(close) => <AddDialog onClose={close} />}>
       Add a passkey…
-    </Button>
+    </DialogButton>
   );
   return (
     <Section id="passkeys" title="Passkeys" aside={add}>
@@ -45,89 +41,68 @@ export function Passkeys({ passkeys }: { passkeys: readonly OwnPasskey[] }) {
                   {passkey.lastUsed === null ? "never" : <Time iso={passkey.lastUsed} />}
                 </Cell>
                 <Cell className="text-right">
-                  <Button size="sm" aria-label={`Remove ${inert(passkey.name)}`} onClick={() => setRemoved(passkey)}>
+                  <DialogButton
+                    size="sm"
+                    aria-label={`Remove ${inert(passkey.name)}`}
+                    dialog={(close) => <RemoveDialog passkey={passkey} onClose={close} />}
+                  >
                     Remove…
-                  </Button>
+                  </DialogButton>
                 </Cell>
               </Row>
             ))}
           </tbody>
         </Table>
       )}
-      {isAdding && <AddDialog onClose={() => setAdding(false)} />}
-      {removed !== null && <RemoveDialog passkey={removed} onClose={() => setRemoved(null)} />}
     </Section>
   );
 }
 
 function AddDialog({ onClose }: { onClose: () => void }) {
-  const router = useRouter();
-  const [problem, setProblem] = useState<string | null>(null);
-  const [busy, setBusy] = useState(false);
-
-  async function add(fields: FormData): Promise<string | null> {
-    const refused = await confirm(String(fields.get("password")));
-    if (refused !== null) return refused;
-    const { data, error } = await authClient.passkey.addPasskey();
-    if (error) return authSentence(error);
+  const done = useDone(onClose);
+  const form = useForm({ name: "", password: "" });
+  async function add({ name, password }: typeof form.values) {
+    await post("/verify-password", { password });
+    const { id } = await authCall(authClient.passkey.addPasskey());
     // Set the name afterwards: the device would show a name given at creation as the user's name.
-    const named = { id: data.id, name: String(fields.get("name")) };
-    return authProblem(authClient.$fetch("/passkey/update-passkey", { method: "POST", body: named }));
+    await post("/passkey/update-passkey", { id, name });
+    done();
   }
-
-  async function submit(event: FormEvent<HTMLFormElement>) {
-    event.preventDefault();
-    setBusy(true);
-    const found = await add(new FormData(event.currentTarget)).catch(() => authSentence({ status: 0 }));
-    setBusy(false);
-    setProblem(found);
-    if (found !== null) return;
-    onClose();
-    router.refresh();
-  }
-
   return (
-    <Dialog
-      open
-      onOpenChange={(open) => !open && onClose()}
+    <FormDialog
       title="Add a passkey"
       description="The passkey works only at the current address of the console. Your browser asks where to store it."
+      action="Add"
+      form={form}
+      onSend={add}
+      onClose={onClose}
     >
-      <form onSubmit={(event) => void submit(event)} className="flex flex-col gap-4">
-        {problem !== null && <Banner tone="bad" title={problem} urgent />}
-        <TextField label="Name" name="name" hint="To help you recognise it later." maxLength={60} required />
-        <TextField label="Your password" name="password" type="password" autoComplete="current-password" required />
-        <div className="flex flex-wrap items-center justify-between gap-3">
-          <Button onClick={onClose}>Cancel</Button>
-          <Button look="primary" type="submit" disabled={busy}>
-            Add
-          </Button>
-        </div>
-      </form>
-    </Dialog>
+      <TextField
+        label="Name"
+        hint="To help you recognise it later."
+        maxLength={60}
+        {...form.field("name", { required: true })}
+      />
+      <TextField {...ownPassword} {...form.field("password", { required: true })} />
+    </FormDialog>
   );
 }
 
 function RemoveDialog({ passkey: { id, name }, onClose }: { passkey: OwnPasskey; onClose: () => void }) {
-  const router = useRouter();
-  async function remove(password: string): Promise<string | null> {
-    const body = { id };
-    const problem =
-      (await confirm(password)) ??
-      (await authProblem(authClient.$fetch("/passkey/delete-passkey", { method: "POST", body })));
-    if (problem !== null) return problem;
-    onClose();
-    router.refresh();
-    return null;
+  const done = useDone(onClose);
+  async function remove(password: string) {
+    await post("/verify-password", { password });
+    await post("/passkey/delete-passkey", { id });
+    done();
   }
   return (
-    <Dialog
-      open
-      onOpenChange={(open) => !open && onClose()}
+    <PasswordPrompt
       title={`Remove ${inert(name)}`}
       description="You can no longer log in with this passkey. Existing sessions stay active."
-    >
-      <PasswordPrompt button="Remove" isDanger onPassword={remove} onClose={onClose} />
-    </Dialog>
+      action="Remove"
+      look="danger"
+      onSend={remove}
+      onClose={onClose}
+    />
   );
 }

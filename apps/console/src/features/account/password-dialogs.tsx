@@ -1,60 +1,52 @@
 "use client";
-import { useRouter } from "next/navigation";
 import { useState } from "react";
-import { authClient, authProblem, authSentence } from "@/live/auth-client";
+import { authCall, authClient } from "@/live/auth-client";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { PasswordPrompt } from "./password-prompt";
 import { RecoveryCodes } from "./recovery-codes";
+import { useDone } from "./use-done";
 
 export function TurnOffDialog({ onClose }: { onClose: () => void }) {
-  const router = useRouter();
-  async function turnOff(password: string) {
-    const problem = await authProblem(authClient.twoFactor.disable({ password }));
-    if (problem !== null) return problem;
-    onClose();
-    router.refresh();
-    return null;
-  }
+  const done = useDone(onClose);
   return (
-    <Dialog
-      open
-      onOpenChange={(open) => !open && onClose()}
+    <PasswordPrompt
       title="Turn off the second factor"
       description="Your recovery codes are revoked. Unless you have a passkey, your password alone will be enough to log in."
-    >
-      <PasswordPrompt button="Turn off" isDanger onPassword={turnOff} onClose={onClose} />
-    </Dialog>
+      action="Turn off"
+      look="danger"
+      onSend={(password) => authCall(authClient.twoFactor.disable({ password })).then(done)}
+      onClose={onClose}
+    />
   );
 }
 
 export function RecoveryCodesDialog({ onClose }: { onClose: () => void }) {
-  const [codes, setCodes] = useState<readonly string[] | null>(null);
-  async function make(password: string) {
-    const { data, error } = await authClient.twoFactor
-      .generateBackupCodes({ password })
-      .catch(() => ({ data: null, error: { status: 0 } }));
-    if (error !== null) return authSentence(error);
-    setCodes(data?.backupCodes ?? []);
-    return null;
-  }
+  const [made, setMade] = useState<{ backupCodes: readonly string[] }>();
+  const title = "New recovery codes";
+  if (made === undefined)
+    return (
+      <PasswordPrompt
+        title={title}
+        description="Your current codes will be revoked."
+        action="Generate codes"
+        onSend={(password) => authCall(authClient.twoFactor.generateBackupCodes({ password })).then(setMade)}
+        onClose={onClose}
+      />
+    );
   return (
     <Dialog
       open
       onOpenChange={(open) => !open && onClose()}
-      title="New recovery codes"
-      description={codes === null ? "Your current codes will be revoked." : "Your previous codes have been revoked."}
+      title={title}
+      description="Your previous codes have been revoked."
     >
-      {codes === null ? (
-        <PasswordPrompt button="Generate codes" onPassword={make} onClose={onClose} />
-      ) : (
-        <div className="flex flex-col gap-4">
-          <RecoveryCodes codes={codes} />
-          <Button look="primary" className="self-end" onClick={onClose}>
-            I have saved them
-          </Button>
-        </div>
-      )}
+      <div className="flex flex-col gap-4">
+        <RecoveryCodes codes={made.backupCodes} />
+        <Button look="primary" className="self-end" onClick={onClose}>
+          I have saved them
+        </Button>
+      </div>
     </Dialog>
   );
 }

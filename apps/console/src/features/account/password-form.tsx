@@ -1,53 +1,38 @@
 "use client";
 import { useRouter } from "next/navigation";
-import { type FormEvent, useState } from "react";
-import { authClient, authProblem } from "@/live/auth-client";
+import { useState } from "react";
+import { authCall, authClient } from "@/live/auth-client";
 import { passwordHint } from "@/text/password";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
 import { TextField } from "@/ui/field";
-import { NewPasswordFields, newPasswordIn } from "../join/new-password";
+import { Form, FormError, SubmitButton } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
+import { NewPasswordFields } from "../join/new-password";
+import { ownPassword } from "./password-prompt";
 
 export function PasswordForm() {
   const router = useRouter();
-  const [outcome, setOutcome] = useState<{ problem: string | null } | null>(null);
-  const [busy, setBusy] = useState(false);
+  const form = useForm({ password: "", newPassword: "", again: "" });
+  const [isChanged, setChanged] = useState(false);
 
-  async function change(event: FormEvent<HTMLFormElement>) {
-    event.preventDefault();
-    const form = event.currentTarget;
-    const fields = new FormData(form);
-    const { newPassword, fault } = newPasswordIn(fields);
-    if (fault !== null) return setOutcome({ problem: fault });
-    setBusy(true);
-    const currentPassword = String(fields.get("current"));
-    const problem = await authProblem(
-      authClient.changePassword({ currentPassword, newPassword, revokeOtherSessions: true }),
-    );
-    setBusy(false);
-    setOutcome({ problem });
-    if (problem !== null) return;
+  async function change({ password, newPassword }: typeof form.values) {
+    setChanged(false);
+    await authCall(authClient.changePassword({ currentPassword: password, newPassword, revokeOtherSessions: true }));
+    setChanged(true);
     form.reset();
     router.refresh();
   }
 
   return (
-    <form onSubmit={(event) => void change(event)} className="flex flex-col gap-4">
-      {outcome !== null && (
-        <Banner
-          tone={outcome.problem === null ? "good" : "bad"}
-          title={outcome.problem ?? "Your password has been changed and your other sessions revoked."}
-          urgent={outcome.problem !== null}
-        />
-      )}
-      <TextField label="Current password" name="current" type="password" autoComplete="current-password" required />
-      <NewPasswordFields />
+    <Form form={form} onSend={change} className="flex flex-col gap-4">
+      {isChanged && <Banner tone="good" title="Your password has been changed and your other sessions revoked." />}
+      <FormError />
+      <TextField {...ownPassword} label="Current password" {...form.field("password", { required: true })} />
+      <NewPasswordFields form={form} />
       <div className="flex items-center justify-between gap-3">
         <span className="text-ink-faint text-xs">{passwordHint} Revokes your other sessions.</span>
-        <Button type="submit" disabled={busy}>
-          Change password
-        </Button>
+        <SubmitButton look="secondary">Change password</SubmitButton>
       </div>
-    </form>
+    </Form>
   );
 }

@@ -1,16 +1,11 @@
 "use client";
-import { useState } from "react";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Section } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { RecoveryCodesDialog, TurnOffDialog } from "./password-dialogs";
 import { SetUpDialog } from "./set-up-dialog";
 
-type Step = "set-up" | "codes" | "off";
-
 export function SecondFactor({ isOn }: { isOn: boolean }) {
-  const [step, setStep] = useState<Step | null>(null);
-  const close = () => setStep(null);
   return (
     <Section id="second-factor" title="Authenticator app">
       <div className="flex flex-wrap items-center justify-between gap-x-6 gap-y-3 rounded-md border border-line bg-surface px-3 py-2.5">
@@ -25,21 +20,20 @@ export function SecondFactor({ isOn }: { isOn: boolean }) {
         <div className="flex flex-wrap gap-2">
           {isOn ? (
             <>
-              <Button onClick={() => setStep("codes")}>New recovery codes…</Button>
-              <Button look="danger" onClick={() => setStep("off")}>
+              <DialogButton dialog={(close) => <RecoveryCodesDialog onClose={close} />}>
+                New recovery codes…
+              </DialogButton>
+              <DialogButton look="danger" dialog={(close) => <TurnOffDialog onClose={close} />}>
                 Turn off…
-              </Button>
+              </DialogButton>
             </>
           ) : (
-            <Button look="primary" onClick={() => setStep("set-up")}>
+            <DialogButton look="primary" action="authenticator" dialog={(close) => <SetUpDialog onClose={close} />}>
               Set up…
-            </Button>
+            </DialogButton>
           )}
         </div>
       </div>
-      {step === "set-up" && <SetUpDialog onClose={close} />}
-      {step === "codes" && <RecoveryCodesDialog onClose={close} />}
-      {step === "off" && <TurnOffDialog onClose={close} />}
     </Section>
   );
 }

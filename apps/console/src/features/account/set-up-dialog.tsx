@@ -2,73 +2,57 @@
 /**
  * Second-factor setup: the password, then the QR code and recovery codes, then a first code, which alone enables it.
  */
-import { useRouter } from "next/navigation";
-import { type FormEvent, useState } from "react";
-import { authClient, authProblem, authSentence } from "@/live/auth-client";
-import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
-import { Dialog } from "@/ui/dialog";
+import { useState } from "react";
+import { authCall, authClient } from "@/live/auth-client";
 import { TextField } from "@/ui/field";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CopyButton } from "@/ui/hash";
 import { PasswordPrompt } from "./password-prompt";
 import { QrCode } from "./qr-code";
 import { RecoveryCodes } from "./recovery-codes";
+import { useDone } from "./use-done";
 
 interface Offer {
-  readonly uri: string;
-  readonly codes: readonly string[];
+  readonly totpURI: string;
+  readonly backupCodes: readonly string[];
 }
 
+const title = "Set up a second factor";
+
 export function SetUpDialog({ onClose }: { onClose: () => void }) {
-  const [offer, setOffer] = useState<Offer | null>(null);
+  const [offer, setOffer] = useState<Offer>();
   async function begin(password: string) {
-    const { data, error } = await authClient.twoFactor
-      .enable({ password })
-      .catch(() => ({ data: null, error: { status: 0 } }));
-    if (error !== null) return authSentence(error);
-    if (data !== null && "totpURI" in data) setOffer({ uri: data.totpURI, codes: data.backupCodes });
-    return null;
+    const answer = await authCall(authClient.twoFactor.enable({ password }));
+    if ("totpURI" in answer) setOffer(answer);
   }
+  if (offer) return <FirstCode offer={offer} onClose={onClose} />;
   return (
-    <Dialog
-      open
-      onOpenChange={(open) => !open && onClose()}
-      title="Set up a second factor"
-      description={
-        offer === null
-          ? "You need an authenticator app, such as Aegis, Google Authenticator or your password manager."
-          : "Scan the QR code with your authenticator app, then enter the code it shows."
-      }
-    >
-      {offer === null ? (
-        <PasswordPrompt button="Continue" onPassword={begin} onClose={onClose} />
-      ) : (
-        <FirstCode offer={offer} onClose={onClose} />
-      )}
-    </Dialog>
+    <PasswordPrompt
+      title={title}
+      description="You need an authenticator app, such as Aegis, Google Authenticator or your password manager."
+      action="Continue"
+      onSend={begin}
+      onClose={onClose}
+    />
   );
 }
 
-function FirstCode({ offer: { uri, codes }, onClose }: { offer: Offer; onClose: () => void }) {
-  const router = useRouter();
-  const [problem, setProblem] = useState<string | null>(null);
-  const [busy, setBusy] = useState(false);
-  const key = new URL(uri).searchParams.get("secret") ?? "";
-  async function verify(event: FormEvent<HTMLFormElement>) {
-    event.preventDefault();
-    const code = String(new FormData(event.currentTarget).get("code")).replace(/\s/g, "");
-    setBusy(true);
-    const found = await authProblem(authClient.twoFactor.verifyTotp({ code }));
-    setBusy(false);
-    setProblem(found);
-    if (found !== null) return;
-    onClose();
-    router.refresh();
-  }
+function FirstCode({ offer: { totpURI, backupCodes }, onClose }: { offer: Offer; onClose: () => void }) {
+  const done = useDone(onClose);
+  const form = useForm({ code: "" });
+  const key = new URL(totpURI).searchParams.get("secret") ?? "";
   return (
-    <form onSubmit={(event) => void verify(event)} className="flex flex-col gap-4">
+    <FormDialog
+      title={title}
+      description="Scan the QR code with your authenticator app, then enter the code it shows."
+      action="Turn on"
+      form={form}
+      onSend={({ code }) => authCall(authClient.twoFactor.verifyTotp({ code: code.replace(/\s/g, "") })).then(done)}
+      onClose={onClose}
+    >
       <div className="flex flex-col items-center gap-4 sm:flex-row sm:items-start">
-        <QrCode text={uri} label="QR code for the authenticator app" />
+        <QrCode text={totpURI} label="QR code for the authenticator app" />
         <div className="flex min-w-0 flex-1 flex-col gap-4 self-stretch">
           <div>
             <p className="text-ink-soft text-xs">Or type this key into the app:</p>
@@ -77,17 +61,15 @@ function FirstCode({ offer: { uri, codes }, onClose }: { offer: Offer; onClose: 
               <CopyButton text={key} label="Copy key" />
             </div>
           </div>
-          <TextField label="Code" name="code" inputMode="numeric" autoComplete="one-time-code" required />
-          {problem !== null && <Banner tone="bad" title={problem} urgent />}
+          <TextField
+            label="Code"
+            inputMode="numeric"
+            autoComplete="one-time-code"
+            {...form.field("code", { required: true })}
+          />
         </div>
       </div>
-      <RecoveryCodes codes={codes} />
-      <div className="flex flex-wrap items-center justify-between gap-3">
-        <Button onClick={onClose}>Cancel</Button>
-        <Button look="primary" type="submit" disabled={busy}>
-          Turn on
-        </Button>
-      </div>
-    </form>
+      <RecoveryCodes codes={backupCodes} />
+    </FormDialog>
   );
 }

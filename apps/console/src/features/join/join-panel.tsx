@@ -3,31 +3,25 @@
  * The page that an invitation or reset link opens, where users choose a password. Their token is in the URL fragment.
  */
 import { useState } from "react";
-import { authClient, authProblem } from "@/live/auth-client";
+import { authCall, authClient } from "@/live/auth-client";
 import { passwordHint } from "@/text/password";
-import { Banner } from "@/ui/banner";
-import { Button, buttonClasses } from "@/ui/button";
-import { FrontForm, FrontPage } from "../login/front-page";
-import { NewPasswordFields, newPasswordIn } from "./new-password";
+import { buttonClasses } from "@/ui/button";
+import { SubmitButton } from "@/ui/forms/form";
+import { FrontForm, FrontPage, useFrontForm } from "../login/front-page";
+import { type NewPassword, NewPasswordFields } from "./new-password";
 
 export function JoinPanel() {
-  const [problem, setProblem] = useState<string | null>(null);
-  const [state, setState] = useState<"asking" | "busy" | "done">("asking");
+  const [isDone, setDone] = useState(false);
+  const form = useFrontForm<NewPassword>();
 
-  async function choose(fields: FormData) {
-    const { newPassword, fault } = newPasswordIn(fields);
-    setProblem(fault);
-    if (fault !== null) return;
-    setState("busy");
-    const token = window.location.hash.slice(1);
-    const found = await authProblem(authClient.resetPassword({ newPassword, token }));
-    setProblem(found);
-    setState(found === null ? "done" : "asking");
+  async function choose({ newPassword }: NewPassword) {
+    await authCall(authClient.resetPassword({ newPassword, token: window.location.hash.slice(1) }));
+    setDone(true);
   }
 
   return (
     <FrontPage>
-      {state === "done" ? (
+      {isDone ? (
         <div className="w-full max-w-[340px]">
           <h1 className="font-semibold text-xl tracking-tight">Your password is set</h1>
           <p className="mt-1 mb-6 text-ink-soft">Log in with your e-mail address and the password you chose.</p>
@@ -36,12 +30,9 @@ export function JoinPanel() {
           </a>
         </div>
       ) : (
-        <FrontForm title="Choose your password" sentence={passwordHint} onSubmit={choose}>
-          {problem !== null && <Banner tone="bad" title={problem} urgent />}
-          <NewPasswordFields />
-          <Button type="submit" look="primary" disabled={state === "busy"} className="mt-1 w-full">
-            {state === "busy" ? "Saving…" : "Set the password"}
-          </Button>
+        <FrontForm title="Choose your password" sentence={passwordHint} form={form} onSend={choose}>
+          <NewPasswordFields form={form} />
+          <SubmitButton className="mt-1 w-full">Set the password</SubmitButton>
         </FrontForm>
       )}
     </FrontPage>

@@ -1,27 +1,19 @@
 /** A password typed twice. */
-import { minPasswordLength } from "@/text/password";
 import { TextField } from "@/ui/field";
+import type { FormState } from "@/ui/forms/use-form";
 
-export function NewPasswordFields() {
-  return (
-    <>
-      <TextField
-        label="New password"
-        name="new"
-        type="password"
-        autoComplete="new-password"
-        minLength={minPasswordLength}
-        maxLength={128}
-        required
-      />
-      <TextField label="Confirm password" name="again" type="password" autoComplete="new-password" required />
-    </>
-  );
+export interface NewPassword {
+  newPassword: string;
+  again: string;
 }
 
-/** `fault`: an error that the browser's own validation cannot detect. */
-export function newPasswordIn(fields: FormData): { newPassword: string; fault: string | null } {
-  const newPassword = String(fields.get("new"));
-  const isSame = newPassword === fields.get("again");
-  return { newPassword, fault: isSame ? null : "The passwords do not match." };
+export function NewPasswordFields({ form }: { form: Pick<FormState<NewPassword>, "field" | "values"> }) {
+  const check = (text: string) => (text === form.values.newPassword ? undefined : "The passwords do not match.");
+  const field = { type: "password", autoComplete: "new-password" };
+  return (
+    <>
+      <TextField label="New password" {...field} {...form.field("newPassword", { required: true })} />
+      <TextField label="Confirm password" {...field} {...form.field("again", { required: true, check })} />
+    </>
+  );
 }

@@ -1,5 +1,8 @@
 /** The layout of the pages shown before login: one form next to the illustration. */
 import type { ReactNode } from "react";
+import type { FieldValues } from "react-hook-form";
+import { Form, FormError, type Sending } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { Mark } from "@/ui/mark";
 import { FortDrawing } from "./fort-drawing";
 
@@ -23,29 +26,31 @@ export function FrontPage({ children }: { children: ReactNode }) {
   );
 }
 
-export interface FrontFormProps {
+/** Without initial values, the form keeps what was typed or filled in before the page's scripts had loaded. */
+export const useFrontForm = <Values extends FieldValues>() => useForm({} as Values);
+
+interface FrontFormProps<Values extends FieldValues> extends Sending<Values> {
   title: string;
   sentence: ReactNode;
-  onSubmit: (fields: FormData) => Promise<void>;
   children: ReactNode;
 }
 
-/** Passes the entered values to `onSubmit`. */
-export function FrontForm({ title, sentence, onSubmit, children }: FrontFormProps) {
+export function FrontForm<Values extends FieldValues>({
+  title,
+  sentence,
+  children,
+  ...sending
+}: FrontFormProps<Values>) {
   return (
-    <form
-      onSubmit={(event) => {
-        event.preventDefault();
-        void onSubmit(new FormData(event.currentTarget));
-      }}
-      className="w-full max-w-[340px]"
-      aria-labelledby="front-heading"
-    >
+    <Form {...sending} className="w-full max-w-[340px]" aria-labelledby="front-heading">
       <h1 id="front-heading" className="font-semibold text-xl tracking-tight">
         {title}
       </h1>
       <p className="mt-1 mb-6 text-ink-soft">{sentence}</p>
-      <div className="flex flex-col gap-4">{children}</div>
-    </form>
+      <div className="flex flex-col gap-4">
+        <FormError />
+        {children}
+      </div>
+    </Form>
   );
 }

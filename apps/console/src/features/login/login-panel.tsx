@@ -1,19 +1,13 @@
 "use client";
 import { useState } from "react";
-import { authClient, authSentence, passkeyProblem } from "@/live/auth-client";
+import { authCall, authClient } from "@/live/auth-client";
 import { Banner } from "@/ui/banner";
-import { Button, buttonClasses } from "@/ui/button";
+import { buttonClasses } from "@/ui/button";
 import { TextField } from "@/ui/field";
-import { FrontForm, FrontPage } from "./front-page";
+import { SubmitButton } from "@/ui/forms/form";
+import { FrontForm, FrontPage, useFrontForm } from "./front-page";
+import { PasskeyButton } from "./passkey-button";
 import { SecondStep } from "./second-step";
-
-/** Says what to do, never whether the address exists. */
-function sentenceFor(error: Parameters<typeof authSentence>[0]): string {
-  const { status } = error;
-  if (status === 401) return "E-mail address or password is wrong.";
-  if (status === 0 || status >= 500) return "Log-in is not possible at the moment; the cluster itself is not affected.";
-  return authSentence(error);
-}
 
 export interface LoginPanelProps {
   /** Where to go afterwards. */
@@ -34,37 +28,23 @@ const signOnSentences: Readonly<Record<string, string>> = {
 
 export function LoginPanel({ page, hasSingleSignOn, signOnProblem }: LoginPanelProps) {
   const [problem, setProblem] = useState<string | null>(signOnSentences[signOnProblem] ?? null);
-  const [busy, setBusy] = useState(false);
   /** The available second factors, once the password is accepted. */
   const [factors, setFactors] = useState<readonly string[] | null>(null);
-  // A full load, so that the page is rendered with the new session.
-  const enter = () => window.location.assign(page);
+  const form = useFrontForm<{ email: string; password: string }>();
 
-  async function logIn(fields: FormData) {
-    setBusy(true);
+  // A full load, so that the page is rendered with the new session. The form stays busy until then.
+  const enter = () => new Promise<never>(() => window.location.assign(page));
+
+  async function logIn({ email, password }: typeof form.values) {
     setProblem(null);
-    const { data, error } = await authClient.signIn
-      .email({ email: String(fields.get("email")), password: String(fields.get("password")) })
-      .catch(() => ({ data: null, error: { status: 0 } }));
-    if (error !== null) {
-      setBusy(false);
-      setProblem(sentenceFor(error));
-    } else if (data !== null && "twoFactorRedirect" in data)
-      setFactors((data as { twoFactorMethods?: string[] }).twoFactorMethods ?? []);
-    else enter();
-  }
-
-  async function byPasskey() {
-    setBusy(true);
-    const found = await passkeyProblem();
-    if (found === null) return enter();
-    setBusy(false);
-    setProblem(found);
+    const answer = await authCall(authClient.signIn.email({ email: email.trim(), password }));
+    if (!("twoFactorRedirect" in answer)) return enter();
+    form.setValue("password", "");
+    setFactors((answer as { twoFactorMethods?: string[] }).twoFactorMethods ?? []);
   }
 
   function startAgain(sentence: string | null) {
     setFactors(null);
-    setBusy(false);
     setProblem(sentence);
   }
 
@@ -73,16 +53,23 @@ export function LoginPanel({ page, hasSingleSignOn, signOnProblem }: LoginPanelP
       {factors !== null ? (
         <SecondStep hasApp={factors.includes("totp")} onDone={enter} onStartAgain={startAgain} />
       ) : (
-        <FrontForm title="Log in to the console" sentence="Monitor and manage your cluster." onSubmit={logIn}>
+        <FrontForm title="Log in to the console" sentence="Monitor and manage your cluster." form={form} onSend={logIn}>
           {problem !== null && <Banner tone="bad" title={problem} urgent />}
-          <TextField label="E-mail" name="email" type="email" autoComplete="username" required autoFocus />
-          <TextField label="Password" name="password" type="password" autoComplete="current-password" required />
-          <Button type="submit" look="primary" disabled={busy} className="mt-1 w-full">
-            {busy ? "Logging in…" : "Log in"}
-          </Button>
-          <Button disabled={busy} className="w-full" onClick={() => void byPasskey()}>
-            Use a passkey
-          </Button>
+          <TextField
+            label="E-mail"
+            type="email"
+            autoComplete="username"
+            autoFocus
+            {...form.field("email", { required: true })}
+          />
+          <TextField
+            label="Password"
+            type="password"
+            autoComplete="current-password"
+            {...form.field("password", { required: true })}
+          />
+          <SubmitButton className="mt-1 w-full">{form.formState.isSubmitting ? "Logging in…" : "Log in"}</SubmitButton>
+          <PasskeyButton form={form} onDone={enter} className="w-full" />
           {hasSingleSignOn && (
             <a
               href={`/api/auth/single-sign-on/begin?page=${encodeURIComponent(page)}`}

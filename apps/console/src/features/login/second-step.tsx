@@ -1,11 +1,13 @@
 "use client";
 /** The second login step, after a correct password: a one-time code, a recovery code or a passkey. */
 import { useState } from "react";
-import { authClient, authSentence, passkeyProblem } from "@/live/auth-client";
-import { Banner } from "@/ui/banner";
+import { AuthProblem, authCall, authClient } from "@/live/auth-client";
 import { Button } from "@/ui/button";
 import { TextField } from "@/ui/field";
+import { SubmitButton } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { FrontForm } from "./front-page";
+import { PasskeyButton } from "./passkey-button";
 
 /** Errors that end the whole login attempt, not just this code. */
 const isOver = (code: string | undefined): boolean =>
@@ -14,44 +16,42 @@ const isOver = (code: string | undefined): boolean =>
 export interface SecondStepProps {
   /** Whether the user has an authenticator app; otherwise there are only passkeys. */
   hasApp: boolean;
-  onDone: () => void;
+  onDone: () => Promise<void>;
   onStartAgain: (problem: string | null) => void;
 }
 
 export function SecondStep({ hasApp, onDone, onStartAgain }: SecondStepProps) {
   const [usesRecovery, setRecovery] = useState(false);
-  const [problem, setProblem] = useState<string | null>(null);
-  const [busy, setBusy] = useState(false);
+  const form = useForm({ code: "" });
 
-  async function verify(fields: FormData) {
-    const code = String(fields.get("code")).replace(/\s/g, "");
-    setBusy(true);
-    setProblem(null);
-    const call = usesRecovery
-      ? authClient.twoFactor.verifyBackupCode({ code })
-      : authClient.twoFactor.verifyTotp({ code });
-    const { error } = await call.catch(() => ({ error: { status: 0, code: undefined } }));
-    if (error === null) return onDone();
-    setBusy(false);
-    if (isOver(error.code)) onStartAgain(authSentence(error));
-    else setProblem(authSentence(error));
+  async function verify(values: typeof form.values) {
+    const code = values.code.replace(/\s/g, "");
+    const { verifyBackupCode, verifyTotp } = authClient.twoFactor;
+    try {
+      await authCall(usesRecovery ? verifyBackupCode({ code }) : verifyTotp({ code }));
+    } catch (error) {
+      if (error instanceof AuthProblem && isOver(error.code)) return onStartAgain(error.message);
+      throw error;
+    }
+    await onDone();
   }
 
-  async function byPasskey() {
-    setBusy(true);
-    const found = await passkeyProblem();
-    if (found === null) return onDone();
-    setBusy(false);
-    setProblem(found);
+  function switchMethod() {
+    setRecovery(!usesRecovery);
+    form.reset();
   }
 
   if (!hasApp)
     return (
-      <FrontForm title="Second factor" sentence="Confirm the log-in with your passkey." onSubmit={byPasskey}>
-        {problem !== null && <Banner tone="bad" title={problem} urgent />}
-        <Button type="submit" look="primary" disabled={busy} className="w-full" autoFocus>
+      <FrontForm
+        title="Second factor"
+        sentence="Confirm the log-in with your passkey."
+        form={form}
+        onSend={() => authCall(authClient.signIn.passkey()).then(onDone)}
+      >
+        <SubmitButton className="w-full" autoFocus>
           Use a passkey
-        </Button>
+        </SubmitButton>
         <Button look="ghost" size="sm" onClick={() => onStartAgain(null)}>
           Start again
         </Button>
@@ -65,28 +65,23 @@ export function SecondStep({ hasApp, onDone, onStartAgain }: SecondStepProps) {
           ? "Enter one of your recovery codes. Each works once."
           : "Enter the six-digit code from your authenticator app."
       }
-      onSubmit={verify}
+      form={form}
+      onSend={verify}
     >
-      {problem !== null && <Banner tone="bad" title={problem} urgent />}
       <TextField
         key={String(usesRecovery)}
         label={usesRecovery ? "Recovery code" : "Code"}
-        name="code"
         inputMode={usesRecovery ? "text" : "numeric"}
         autoComplete={usesRecovery ? "off" : "one-time-code"}
-        required
         autoFocus
+        {...form.field("code", { required: true })}
       />
-      <Button type="submit" look="primary" disabled={busy} className="mt-1 w-full">
-        {busy ? "Checking…" : "Continue"}
-      </Button>
+      <SubmitButton className="mt-1 w-full">{form.formState.isSubmitting ? "Checking…" : "Continue"}</SubmitButton>
       <div className="flex flex-wrap justify-between gap-2">
-        <Button look="ghost" size="sm" className="-ml-2.5" onClick={() => setRecovery(!usesRecovery)}>
+        <Button look="ghost" size="sm" className="-ml-2.5" onClick={switchMethod}>
           {usesRecovery ? "Use the app" : "Use a recovery code"}
         </Button>
-        <Button look="ghost" size="sm" onClick={() => void byPasskey()}>
-          Use a passkey
-        </Button>
+        <PasskeyButton look="ghost" size="sm" form={form} onDone={onDone} />
         <Button look="ghost" size="sm" className="-mr-2.5" onClick={() => onStartAgain(null)}>
           Start again
         </Button>
