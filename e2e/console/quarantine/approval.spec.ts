@@ -42,10 +42,11 @@ async function answer(page: Page, name: "Approve" | "Decline" | "Withdraw"): Pro
   await expect(dialog).toHaveCount(0);
 }
 
-/** The live feed removes the card and its dialog before the call fails. */
+/** The live feed removes the card, and the user closes the dialog, before the call fails. */
 async function withdrawAndLoseReply(page: Page): Promise<void> {
   await page.route(/approvals\.withdraw/, async (route) => {
     await route.fetch();
+    await page.keyboard.press("Escape");
     await expect(page.getByRole("dialog")).toHaveCount(0);
     await route.abort();
   });
@@ -80,6 +81,9 @@ test("a second person follows the link in a mail and approves a release, which r
     await openLive(page, `/quarantine/${requestId}`);
     await decide(page, "Run it", "by mistake");
     await withdrawAndLoseReply(page);
+    await expect(page.getByRole("complementary", { name: "Decision" })).toContainText(
+      /Release withdrawn.*I have called the customer/,
+    );
     await decide(page, "Run it", "a known customer");
     await expect(page.getByRole("article")).toContainText("Mailed to");
     await expectAccessible(page, "a request that awaits approval");

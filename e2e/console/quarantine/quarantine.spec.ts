@@ -153,8 +153,8 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
     await page.goto("/quarantine");
     await rowOf(page, "oscar").getByRole("link").click();
     await decide(page, "Unblock sender", "a colleague's exercise");
-    await expect(decision).toContainText("Released");
-    await expect(rowOf(list, "oscar")).toContainText("Released");
+    await expect(decision).toContainText("Unblocked without a run");
+    await expect(rowOf(list, "oscar")).toContainText("Unblocked without a run");
   });
   await test.step("the audit log has both decisions and its hash chain is intact", async () => {
     await list.goto("/audit");

@@ -109,12 +109,20 @@ export interface Held {
 
 /** A request's status, as reported to its owner. */
 export type RequestStatus =
-  | { readonly state: "pending" | "rejected"; readonly requestId: string; readonly operation: string }
+  | {
+      readonly state: "pending" | "rejected";
+      readonly requestId: string;
+      readonly operation: string;
+      /** Set if a reviewer has run it after its rejection. The state is that of this run. */
+      readonly runId?: string;
+    }
   | { readonly state: "held"; readonly requestId: string; readonly operation: string; readonly heldUntil: number }
   | {
       readonly state: "verified";
       readonly requestId: string;
       readonly operation: string;
+      /** Set if a reviewer has run it after its rejection. The reply is that of this run. */
+      readonly runId?: string;
       /** Status and body of the reply. */
       readonly status: number;
       readonly body: unknown;

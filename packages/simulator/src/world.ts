@@ -100,6 +100,7 @@ export class World {
         this.#watches.reported(fact, this.time.now);
         if ("server" in fact && this.#intruders.isInnocent(fact.server)) this.#witness.reportedInnocent(fact);
       },
+      runsRejectedOf: (clientId) => plan.clients.some(({ name, awaitsRuns }) => awaitsRuns && name === clientId),
       releases: (requestId) => {
         count("releasesOrdered");
         this.#quarantines.released(requestId);

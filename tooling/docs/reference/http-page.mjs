@@ -56,7 +56,10 @@ ${table(
       "`held`",
       "Quarantined and waiting for a reviewer until `heldUntil` (milliseconds since 1970); the call itself was answered with 202. It runs if it is released before then.",
     ],
-    ["`rejected`", "Closed without taking effect."],
+    [
+      "`rejected`",
+      "Closed without taking effect. If a reviewer [runs it later](../security/quarantine.md#running-a-rejected-request), the state is that of the run, whose ID is in `runId`. A retry with the same key then gets the run's response.",
+    ],
   ],
 )}`;
 

@@ -14,6 +14,7 @@ import { neverBlocked } from "../runtime/configuration/listener-settings.ts";
 import { inStep } from "../runtime/in-step.ts";
 import type { ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { Clients } from "./access/clients/clients.ts";
+import { UserNames } from "./access/end-users/user-names.ts";
 import { Staff } from "./access/staff/staff.ts";
 import { takeAgentMessage } from "./agent-messages.ts";
 import type { Alerts } from "./alerts/delivery/alerts.ts";
@@ -134,6 +135,7 @@ export class Manager {
   readonly isolation: Isolation;
   readonly convictions: Convictions;
   readonly quarantine: Quarantine;
+  readonly userNames: UserNames = new UserNames(this);
   readonly repairs: Repairs;
   readonly facts: FactIntake;
   readonly storage: StorageEvents;

@@ -172,7 +172,7 @@ test.each([
   ["reject", 403, `Rejected: ${RULE}`, "rejected by ada", false],
   ["confirm", 403, `Rejected and blocked: ${RULE}`, "rejected and blocked by ada", true],
   ["expiry", 403, `Expired: ${RULE}`, "not reviewed in time and rejected", false],
-  ["release", 200, "Succeeded", "released by ada", false],
+  ["release", 200, "Succeeded", "released to run by ada", false],
 ] as const)("a hold that ends by %s", async (kind, replyStatus, summary, end, isBlocked) => {
   const desk = new ReviewDesk(manager);
   const { stage, quarantine } = desk;
@@ -190,7 +190,7 @@ test.each([
   const { key } = stage.journal.find((record) => record.kind === "quarantined") ?? {};
   expect(stage.status(stage.admit("alice", { object: "a" }, { key }))).toBe(replyStatus);
   await expectInLogAndTrace(desk, requestId, { replyStatus, summary });
-  const page = { replyStatus, heldUntil: null, summary: kind === "release" ? `Released: ${RULE}` : summary };
+  const page = { replyStatus, heldUntil: null, summary: kind === "release" ? `Released to run: ${RULE}` : summary };
   await expect.poll(() => quarantine.item(requestId)).toMatchObject(page);
   expect(incidentOf(desk.events)).toMatchObject({ end, holds: [] });
   expect(stage.core.isBlocked({ principal: "alice" })).toBe(isBlocked);

@@ -43,7 +43,7 @@ export const payloadKeyOf = (operation: string, payload: string | Uint8Array): s
   createHash("sha256").update(`${operation}\n`).update(payload).digest("hex");
 
 /** A row without its evidence, which is large. */
-export type QuarantineBrief = Omit<QuarantineRow, "detail" | "notes">;
+export type QuarantineBrief = Omit<QuarantineRow, "detail">;
 
 export type QuarantineGrouping = "payload" | "signature" | "cause";
 
@@ -83,7 +83,6 @@ export interface QuarantineChange {
   readonly decidedBy?: string | null;
   readonly decidedAt?: Date | null;
   readonly decisionNote?: string | null;
-  readonly rerunRequestId?: string | null;
   readonly held?: boolean;
 }
 
@@ -278,7 +277,7 @@ export class QuarantineRepository extends Repository {
       where,
       orderBy: [{ at: "asc" }, { requestId: "asc" }],
       take,
-      omit: { payload: true, detail: true, notes: true },
+      omit: { payload: true, detail: true },
     });
   }
 
@@ -294,6 +293,14 @@ export class QuarantineRepository extends Repository {
 
   async get(requestId: string): Promise<QuarantineRow | null> {
     return this.client.quarantinedRequest.findUnique({ where: { requestId }, omit: { payload: true } });
+  }
+
+  /** The rejected request that a reviewer has run under this ID. */
+  originOf(rerunRequestId: string): Promise<QuarantineBrief | null> {
+    return this.client.quarantinedRequest.findFirst({
+      where: { rerunRequestId },
+      omit: { payload: true, detail: true },
+    });
   }
 
   /** The request as it was received, not masked. Null when there is no such request, or its payload was erased. */
@@ -368,12 +375,20 @@ export function whereOf(filter: QuarantineFilter): Prisma.QuarantinedRequestWher
     ...(filter.signatureGroup === undefined ? {} : { signatureGroup: filter.signatureGroup }),
     ...(filter.finding === undefined ? {} : { finding: filter.finding }),
     ...(filter.check === undefined ? {} : { check: filter.check }),
-    ...(filter.states === undefined ? {} : { state: { in: [...filter.states] } }),
+    ...(filter.states && inStates(filter.states)),
     ...(filter.reasons === undefined ? {} : { reason: { in: [...filter.reasons] } }),
     ...(filter.operation === undefined ? {} : { operation: filter.operation }),
     ...(filter.client === undefined ? {} : { client: filter.client }),
     ...(filter.host === undefined ? {} : { host: filter.host }),
   };
+}
+
+/** A request whose claim has expired is new again. */
+function inStates(states: readonly QuarantineState[]): Prisma.QuarantinedRequestWhereInput {
+  const [isNew, isClaimed] = [states.includes("new"), states.includes("claimed")];
+  if (isNew === isClaimed) return { state: { in: [...states] } };
+  const claimedUntil = isClaimed ? { gt: new Date() } : { lte: new Date() };
+  return { OR: [{ state: { in: states.filter((state) => state !== "claimed") } }, { state: "claimed", claimedUntil }] };
 }
 
 function noteField(note: string | null | undefined): { decisionNote?: string | null } {

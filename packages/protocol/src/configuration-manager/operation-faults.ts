@@ -23,12 +23,16 @@ export const diagnosisOf = (evidence: unknown): Diagnosis | undefined =>
 const CAUSE_SENTENCES: Readonly<Record<Diagnosis["cause"], string>> = {
   input: "Its input is the cause: the same caller passes on the same data with an ordinary input.",
   data: "Stored data is the cause, not its input.",
-  operation: "The operation, or data that all its calls read, is the cause. The input is not.",
+  operation:
+    "The operation's own code is at fault. This input, or the data that it read, may have triggered the fault.",
   untested: "No ordinary input could be compared with it.",
   inconclusive: "The dry runs that look for its cause gave no result.",
 };
 
-export const causeSentence = ({ cause }: Diagnosis): string => CAUSE_SENTENCES[cause];
+export const causeSentence = ({ cause, failsAlike }: Diagnosis): string =>
+  failsAlike
+    ? "Ordinary inputs fail in the same way, so the cause is the operation, or data that all its calls read."
+    : CAUSE_SENTENCES[cause];
 
 function versionText({ object, number, requestId, writer }: WrittenVersion): string {
   const by = [writer && `by ${writer}`, requestId && `in request ${requestId.slice(0, 12)}`].filter(Boolean).join(" ");
@@ -50,7 +54,8 @@ export function operationFault(fact: Quarantined, versions: readonly WrittenVers
         causeSentence(diagnosis),
         ...(versions.length > 0 ? [objects] : []),
       ].join(" ");
-  const failure = `fails ${cause === "data" ? "on stored data" : "regardless of its input"} (${check})`;
+  const inOperation = diagnosis.failsAlike ? "on ordinary inputs" : "in its own code";
+  const failure = `fails ${cause === "data" ? "on stored data" : inOperation} (${check})`;
   return {
     key: `${OPERATION_FAULT}:${operation}`,
     kind: OPERATION_FAULT,

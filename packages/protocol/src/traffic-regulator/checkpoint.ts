@@ -21,7 +21,7 @@ import {
   saveObservations,
 } from "./learning/index.ts";
 import { exportAssignments, restoreAssignments } from "./leases/index.ts";
-import type { HeldEntry } from "./logs/index.ts";
+import type { HeldEntry, LaterRun } from "./logs/index.ts";
 import { applyRecord, noteFailed, recoverRequest } from "./recovery.ts";
 import type { RegulatorState } from "./state.ts";
 import type { AdmittedRecord, RegulatorRecord, SeedGeneration } from "./types.ts";
@@ -41,6 +41,9 @@ interface SmallState {
   readonly unqualified: ReturnType<RegulatorState["logs"]["exportInvalid"]>;
   /** Absent in checkpoints that predate held requests. */
   readonly held?: readonly HeldEntry[];
+  /** Absent before data format 18. */
+  readonly laterRuns?: readonly LaterRun[];
+  readonly resends?: ReturnType<RegulatorState["logs"]["resends"]["export"]>;
   readonly learning?: SavedLessons;
   readonly seeds?: SeedGeneration;
 }
@@ -82,6 +85,8 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
     facts: facts.export(),
     unqualified: logs.exportInvalid(),
     held: logs.held.all(),
+    laterRuns: logs.laterRuns.all(),
+    resends: logs.resends.export(),
     seeds: logs.seeds,
   };
   const smallJson = jsonWith(small, { quarantine: quarantine.json(), learning: saveLessons(regulator.learning) });
@@ -145,6 +150,9 @@ export function restoreCheckpoint(
   logs.restoreVerified(reader);
   for (const entry of readEntries<Parameters<typeof logs.restoreMalformed>[0]>(reader)) logs.restoreMalformed(entry);
   reader.end();
+  for (const run of small.laterRuns ?? []) logs.laterRuns.add(run);
+  if (!small.laterRuns) logs.linkEarlierRuns(regulator.dependencies.hasher);
+  logs.resends.restore(small.resends ?? []);
   const carefulReader = new ByteReader(memory);
   const careful = JSON.parse(carefulReader.text()) as CautionState;
   for (const order of careful.orders) regulator.orders.add(order);

@@ -31,22 +31,21 @@ import {
 } from "./attribution/index.ts";
 import { append, publish, sendTo } from "./context.ts";
 import { considerLearning, withdrawLessons } from "./learning/index.ts";
-import { findAccess, reviewPlacement, sendTicketKeys } from "./leases/index.ts";
+import { reviewPlacement, sendTicketKeys } from "./leases/index.ts";
 import {
   dispatchWaiting,
   endHold,
-  makePending,
   onCancelRequest,
   pendingOf,
   readmit,
   screenConfiguration,
-  startRequest,
+  startRerun,
   statusOf,
 } from "./lifecycle/index.ts";
 import { searchLog } from "./log-search.ts";
-import { earlierIdOf, type MalformedEntry, reportEvent } from "./logs/index.ts";
+import { reportEvent } from "./logs/index.ts";
 import { answerTo } from "./questions.ts";
-import { effectsOf, planReview, type ReviewPlan, rerunKeyOf } from "./review-plan.ts";
+import { effectsOf, planReview, type ReviewPlan } from "./review-plan.ts";
 import type { RegulatorState } from "./state.ts";
 
 const ORDERS_KEPT_MAX = 1_000;
@@ -169,13 +168,14 @@ function carryOut(regulator: RegulatorState, { kind }: ReviewDecision, plan: Rev
   for (const signature of plan.learned) learn(regulator, signature);
   if (kind === "unblock") return;
   const requests = [...plan.entries, ...plan.evicted.map((requestId) => ({ requestId, clientId: "" }))];
+  const runIds = new Map(plan.runs.map(({ entry, runsAs }) => [entry.requestId, runsAs]));
   for (const [index, { requestId, clientId }] of requests.entries()) {
     const signatures = index === 0 ? plan.revoked.map(({ signature }) => signature) : [];
     if (kind === "release") reportEvent(regulator, { kind: "requestExonerated", requestId, clientId, signatures });
     if (kind === "release") withdrawLessons(regulator, requestId);
     // A rejection says nothing about the sender, so a corrected version may still clear it.
     if (kind === "reject") reportEvent(regulator, { kind: "quarantineChanged", requestId, state: "rejected", order });
-    else review(regulator, requestId, STATE_AFTER[kind], order);
+    else review(regulator, requestId, STATE_AFTER[kind], order, runIds.get(requestId));
   }
   for (const entry of plan.entries)
     if (kind === "confirm" || (kind === "reopen" && entry.review === "released" && entry.blamed))
@@ -185,7 +185,7 @@ function carryOut(regulator: RegulatorState, { kind }: ReviewDecision, plan: Rev
     // A released request runs under its own ID, so it runs at most once even if the command is repeated.
     const held = regulator.logs.held.get(entry.requestId);
     const request = held && readmit(regulator, held);
-    if (!request) rerun(regulator, entry, runsAs);
+    if (!request) startRerun(regulator, regulator.logs.laterRuns.identityOfRun(entry, runsAs), entry);
     // The reviewer may have deployed a fix for it.
     else if (request.record.applicationVersion !== regulator.application.version) takeOverInPlace(regulator, request);
   }
@@ -194,31 +194,6 @@ function carryOut(regulator: RegulatorState, { kind }: ReviewDecision, plan: Rev
 export function rememberCommand(regulator: RegulatorState, order: string): void {
   regulator.orders.add(order);
   trimOldest(regulator.orders, ORDERS_KEPT_MAX);
-}
-
-/** Reruns under an ID derived from the old one, so it too takes effect at most once. The old key stays rejected. */
-function rerun(regulator: RegulatorState, entry: MalformedEntry, requestId: RequestId): void {
-  const { dependencies, logs } = regulator;
-  const { clientId, operation, inputText, inputDigest, address } = entry;
-  const key = rerunKeyOf(dependencies, entry);
-  const access = findAccess(regulator.application, operation, inputText, clientId);
-  if ("problem" in access) return;
-  const record = {
-    kind: "admitted",
-    requestId,
-    clientId,
-    key,
-    address,
-    operation,
-    applicationVersion: regulator.application.version,
-    inputText,
-    inputDigest,
-    admittedAt: Math.trunc(regulator.step.wall),
-    seed: dependencies.makeKey() as typeof inputDigest,
-  } as const;
-  const pending = makePending(regulator, record, access, "rerun");
-  pending.state = logs.seen.mayHave(requestId) || earlierIdOf(regulator, record) ? "checking" : "waiting";
-  startRequest(regulator, pending);
 }
 
 export function onReadLog(regulator: RegulatorState, manager: ServerName, message: ReadLogMessage): void {

@@ -13,8 +13,7 @@ import { rememberCommand, restoreConfiguration } from "./commands.ts";
 import { applyLearningChange, eraseBefore, noteVerified } from "./learning/index.ts";
 import { assign, findAccess, forgetAmbiguous } from "./leases/index.ts";
 import { enter, makePending } from "./lifecycle/index.ts";
-import { note, type PendingRequest } from "./logs/index.ts";
-import { RERUN_KEY_PREFIX } from "./review-plan.ts";
+import { note, type PendingRequest, RERUN_KEY_PREFIX } from "./logs/index.ts";
 import type { RegulatorState } from "./state.ts";
 import type { AdmittedRecord, QuarantinedRecord, RegulatorRecord } from "./types.ts";
 

@@ -15,6 +15,7 @@ import {
   isSystemPrincipal,
   REPAIR_OPERATION,
   type RequestId,
+  type Resend,
   type ReviewDecision,
   type ReviewEffects,
   type SenderEffect,
@@ -33,15 +34,12 @@ import {
   type Unblock,
 } from "./attribution/index.ts";
 import { findAccess } from "./leases/index.ts";
-import { type HeldEntry, type MalformedEntry, requestIdOf } from "./logs/index.ts";
+import { type HeldEntry, type MalformedEntry, nameOfSent, RERUN_KEY_PREFIX, requestIdOf } from "./logs/index.ts";
 import type { RegulatorState } from "./state.ts";
 
-/** No client can choose such a key: keys are visible ASCII. */
-export const RERUN_KEY_PREFIX = "\u0001rerun/";
 const SENDERS_LISTED_MAX = 2_000;
 
 export interface ReviewPlan {
-  readonly isRejection: boolean;
   /** The named requests that are in L1, in the order in which they arrived. */
   readonly entries: readonly MalformedEntry[];
   readonly evicted: readonly RequestId[];
@@ -61,7 +59,6 @@ export function planReview(regulator: RegulatorState, decision: ReviewDecision):
   const { logs } = regulator;
   const named = decision.kind === "unblock" ? [] : [...new Set(decision.requestIds)];
   const plan: ReviewPlan = {
-    isRejection: decision.kind === "reject",
     entries: byArrival(regulator, named),
     evicted: named.filter((requestId) => logs.which(requestId) === undefined),
     skipped: named.filter((requestId) => (logs.which(requestId) ?? "L1") !== "L1"),
@@ -79,19 +76,20 @@ export function planReview(regulator: RegulatorState, decision: ReviewDecision):
   } else if (decision.kind === "release") planRelease(regulator, plan, decision.rerun);
   else if (decision.kind === "reopen") planReopen(regulator, plan);
   else {
-    if (!plan.isRejection) planSanctions(regulator, plan, plan.entries);
+    if (decision.kind === "confirm") planSanctions(regulator, plan, plan.entries);
     plan.rejected.push(...stillHeld(regulator, plan.entries));
   }
   return plan;
 }
 
+const arrivalOf = ({ hold, at }: MalformedEntry): number => hold?.admittedAt ?? at;
+
 /** Requests of the same millisecond keep their order in the log. */
 function byArrival({ logs }: RegulatorState, requestIds: readonly RequestId[]): MalformedEntry[] {
   const named = new Set(requestIds);
-  const arrival = ({ hold, at }: MalformedEntry): number => hold?.admittedAt ?? at;
   return [...logs.allMalformed(), ...logs.held.all()]
     .filter(({ requestId }) => named.has(requestId))
-    .sort((one, other) => arrival(one) - arrival(other));
+    .sort((one, other) => arrivalOf(one) - arrivalOf(other));
 }
 
 const stillHeld = ({ logs }: RegulatorState, entries: readonly MalformedEntry[]): HeldEntry[] =>
@@ -138,12 +136,9 @@ function planRelease(regulator: RegulatorState, plan: ReviewPlan, rerun: boolean
     else if (rerun) planRerun(regulator, plan, entry);
 }
 
-export const rerunKeyOf = ({ hasher }: RegulatorState["dependencies"], { requestId, key }: MalformedEntry): string =>
-  RERUN_KEY_PREFIX + digestText(hasher, "rerun", `${requestId} ${key}`);
-
 /** The new request's ID derives from the old one's, so it takes effect at most once even if the command is repeated. */
 function planRerun(regulator: RegulatorState, plan: ReviewPlan, entry: MalformedEntry): void {
-  const { dependencies, logs, application } = regulator;
+  const { logs, application } = regulator;
   const { requestId, clientId, operation, inputText, inputDigest } = entry;
   // A held request that is being rejected is not rerun: the masters may not have closed its ID yet.
   if (logs.held.get(requestId) || isDrill(entry)) return;
@@ -151,9 +146,10 @@ function planRerun(regulator: RegulatorState, plan: ReviewPlan, entry: Malformed
   if (operation === REPAIR_OPERATION) return;
   const idOf = (key: string): RequestId | undefined =>
     requestIdOf(regulator, { clientId, key, operation, inputDigest });
-  const runsAs = idOf(rerunKeyOf(dependencies, entry));
+  const runsAs = idOf(logs.laterRuns.keyOfRun(entry));
   // Release 0.3.0 derived the key from the request's ID alone.
-  const hasRun = [runsAs, idOf(RERUN_KEY_PREFIX + requestId)].some((id) => id && logs.which(id));
+  const earlierId = idOf(RERUN_KEY_PREFIX + requestId);
+  const hasRun = logs.laterRuns.latest(requestId) !== requestId || (earlierId && logs.which(earlierId));
   if (!runsAs || hasRun || "problem" in findAccess(application, operation, inputText, clientId)) return;
   plan.runs.push({ entry, runsAs });
 }
@@ -207,8 +203,8 @@ export function effectsOf(regulator: RegulatorState, plan: ReviewPlan): ReviewEf
     ...senderEffects(regulator, plan, after, "client", principals),
     ...senderEffects(regulator, plan, after, "address", addresses),
   ];
+  const resent = resendsOf(regulator, plan);
   const effects = {
-    ...(plan.isRejection ? { isRejection: true as const } : {}),
     requestIds: [...plan.entries.map(({ requestId }) => requestId), ...plan.evicted],
     skipped: plan.skipped,
     evicted: plan.evicted,
@@ -222,13 +218,33 @@ export function effectsOf(regulator: RegulatorState, plan: ReviewPlan): ReviewEf
     runs: plan.runs.map(({ entry, runsAs }) => ({ requestId: entry.requestId, runsAs })),
     rejected: plan.rejected.map(({ requestId }) => requestId),
   };
+  const doubled = resent.filter(({ state }) => state !== "quarantined").map(({ requestId }) => requestId);
   return {
     ...effects,
-    previewId: digestText(regulator.dependencies.hasher, "review", JSON.stringify(effects)),
+    previewId: digestText(regulator.dependencies.hasher, "review", JSON.stringify([effects, doubled])),
+    resent,
     ...(plan.withdrawn.length > 0 ? { withdrawn: plan.withdrawn } : {}),
     senders: senders.slice(0, SENDERS_LISTED_MAX),
     moreSenders: Math.max(0, senders.length - SENDERS_LISTED_MAX),
   };
+}
+
+/** For each request that would run, the most advanced later request of its sender with the same operation and input. */
+function resendsOf({ logs }: RegulatorState, { runs }: ReviewPlan): Resend[] {
+  if (runs.length === 0) return [];
+  const pending = new Map([...logs.allPending()].map(({ record }) => [nameOfSent(record), record.requestId]));
+  const inOrder = logs.allOfL1().sort((one, other) => arrivalOf(one) - arrivalOf(other));
+  const newest = new Map(inOrder.map((entry) => [nameOfSent(entry), entry.requestId]));
+  return runs.flatMap(({ entry }): Resend[] => {
+    const { requestId } = entry;
+    const later = [
+      ["succeeded", logs.resends.since(entry, arrivalOf(entry))],
+      ["pending", pending.get(nameOfSent(entry))],
+      ["quarantined", newest.get(nameOfSent(entry))],
+    ] as const;
+    for (const [state, as] of later) if (as !== undefined && as !== requestId) return [{ requestId, as, state }];
+    return [];
+  });
 }
 
 function senderEffects(

@@ -5,7 +5,7 @@ export const failureCauses = [
   "input",
   /** It depends on stored objects that the request reads. */
   "data",
-  /** Ordinary inputs fail too, or no handler took part. */
+  /** Ordinary inputs fail too, or only trusted code took part. That code may fail for some inputs only. */
   "operation",
   /** No ordinary input could be compared with it. */
   "untested",
@@ -16,6 +16,8 @@ export type FailureCause = (typeof failureCauses)[number];
 
 export interface Diagnosis {
   readonly cause: FailureCause;
+  /** With the cause `operation`: dry runs have shown that ordinary inputs fail in the same way. */
+  readonly failsAlike?: true;
   /** The stored versions on which the failure may depend. Empty unless the cause is the data or the operation. */
   readonly objects: readonly { readonly object: string; readonly number: number }[];
 }

@@ -188,6 +188,8 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     from: quarantineStateSchema,
     to: quarantineStateSchema,
     by: name,
+    /** With a release: whether the request runs. */
+    runs: z.boolean().optional(),
   }),
   event("host.blocked", {
     host: name,

@@ -85,12 +85,10 @@ export const reviewStateTitles: Readonly<Record<QuarantineState, string>> = {
   expired: "Expired",
 };
 
-/** For example: Held for review: it matched the rule "large-transfers". */
-export function requestSummary(request: Stop & { readonly state: string; readonly held: boolean }): string {
-  const { state, held } = request;
-  const waiting = held ? "Held for review" : "Quarantined";
-  const title = state === "new" || state === "claimed" ? waiting : reviewStateTitles[state as QuarantineState];
-  return `${title}: it ${stopText(request)}`;
+/** A release runs its request, or only unblocks the sender. Events of earlier releases do not say which. */
+export function reviewTitle(state: QuarantineState, runs: boolean | undefined): string {
+  if (state !== "released" || runs === undefined) return reviewStateTitles[state];
+  return runs ? "Released to run" : "Unblocked without a run";
 }
 
 /** The decisions of a review by their outcome, each with its form in the API. */

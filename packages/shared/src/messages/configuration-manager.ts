@@ -47,6 +47,8 @@ export type RegulatorFact =
       /** Expired: it was held, and nobody released it in time. New: its review was reopened. */
       readonly state: "released" | "rejected" | "confirmed" | "expired" | "new";
       readonly order: string;
+      /** Set if the release runs it. */
+      readonly runsAs?: RequestId;
     }
   | {
       readonly kind: "hostBlocked";

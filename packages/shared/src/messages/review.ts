@@ -34,11 +34,17 @@ export interface SignatureEffect {
   readonly isActive: boolean;
 }
 
+/** After a request, its sender has sent the same operation and input under another key. */
+export interface Resend {
+  readonly requestId: RequestId;
+  /** The later request. */
+  readonly as: RequestId;
+  readonly state: "succeeded" | "pending" | "quarantined";
+}
+
 export interface ReviewEffects {
   /** Digest of the effects. A command that carries it is refused if the effects would differ. */
   readonly previewId: string;
-  /** Set for `reject`, which an older regulator would take for `confirm`. It is part of the digest. */
-  readonly isRejection?: true;
   /** The requests whose review state changes. */
   readonly requestIds: readonly RequestId[];
   /** Held requests that were released and have run, or are running. The decision leaves them alone. */
@@ -53,6 +59,8 @@ export interface ReviewEffects {
   readonly withdrawn?: readonly string[];
   /** Requests that run, one after another in this order: a held one under its own ID, a rejected one under a new ID. */
   readonly runs: readonly { readonly requestId: RequestId; readonly runsAs: RequestId }[];
+  /** Among the requests that run. `previewId` covers those whose later request has had an effect, or may have one. */
+  readonly resent: readonly Resend[];
   /** Held requests that are rejected for good. */
   readonly rejected: readonly RequestId[];
 }

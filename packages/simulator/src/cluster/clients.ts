@@ -2,6 +2,7 @@
  * Closed-loop clients: each sends a request and retries with the same key until it has a definite answer, then sends
  * the next. They retry on a timeout, 429, 503 and 504, as the client API specifies.
  */
+import type { RequestId } from "@redoubt/shared";
 import { ACCOUNTS, type BankInput, type BankOperation } from "../bank.ts";
 import type { ClientOperation } from "../observation/observation.ts";
 import type { SeededRandom } from "../random.ts";
@@ -23,6 +24,8 @@ export interface ClientPlan {
   readonly hasHostileScript?: boolean;
   /** It never attacks, but its requests meet a bug and may be rejected. */
   readonly isVictim?: boolean;
+  /** After a rejection, it retries until it gets the answer of the run that a reviewer has started. */
+  readonly awaitsRuns?: boolean;
   /** After a failover, it talks to the former regulator for as long as that one runs. */
   readonly staysWithFormer?: boolean;
   /** Its first requests, exactly as given; they count towards `operations`. */
@@ -37,6 +40,7 @@ export interface ClientPlan {
 export interface Response {
   readonly status: number;
   readonly replyText: string;
+  readonly requestId: string | undefined;
 }
 
 export interface ClientDependencies {
@@ -146,14 +150,16 @@ export class SimulatedClient {
       return;
     }
     // Held for review: poll until there is a definite answer.
-    if (response.status === 202) {
-      current.held = true;
+    const awaitsRun = this.#plan.awaitsRuns && response.status === 403 && response.requestId === current.requestId;
+    if (response.status === 202 || awaitsRun) {
+      if (!awaitsRun) current.held = true;
       this.#exchange = "";
       this.#dependencies.later(this.#random.between(20, 150), () => {
         if (this.#current === current) this.#send();
       });
       return;
     }
+    if (this.#plan.awaitsRuns && response.requestId) current.requestId = response.requestId as RequestId;
     current.completedAt = this.#dependencies.now();
     current.status = response.status;
     current.replyText = response.replyText;

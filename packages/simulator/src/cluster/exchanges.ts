@@ -58,6 +58,6 @@ export class Exchanges {
       quarantines.held(requestId, time.now);
     }
     if (isOutcome(status, bodyText) && requestId) witness.released(requestId as RequestId, status, bodyText, time.now);
-    time.later(random.between(0.05, 0.5), () => client?.answered(exchange, { status, replyText: bodyText }));
+    time.later(random.between(0.05, 0.5), () => client?.answered(exchange, { status, replyText: bodyText, requestId }));
   }
 }

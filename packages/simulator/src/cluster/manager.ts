@@ -23,6 +23,8 @@ const NUMBERS_SKIPPED = 5_000;
 
 const STRIKES_MAX = 3;
 const DRAIN_MS = 1_000;
+const RUN_COMMANDS = 10;
+const RUN_REPEAT_MS = 700;
 
 export interface ManagerDependencies {
   readonly later: (delayMs: number, run: () => void) => void;
@@ -35,6 +37,8 @@ export interface ManagerDependencies {
   readonly fact: (fact: RegulatorFact) => void;
   /** An administrator releases a held request. */
   readonly releases: (requestId: RequestId) => void;
+  /** Whether administrators run the rejected requests of this client. */
+  readonly runsRejectedOf: (clientId: string) => boolean;
 }
 
 export interface ManagerPlan {
@@ -65,6 +69,7 @@ export class SimulatedManager {
   readonly #random: SeededRandom;
   readonly #incarnations = new Map<ServerName, string>();
   /** Execution servers that temporarily get no work. */
+  readonly #runs = new Set<RequestId>();
   readonly #withheld = new Set<ServerName>();
   /** For each accused replica, the processes that it was seen with. */
   readonly #strikes = new Map<ServerName, Set<string>>();
@@ -131,6 +136,8 @@ export class SimulatedManager {
       this.#factsThrough = number;
       this.#dependencies.fact(fact);
       if (fact.kind === "quarantined" && fact.state === "held") this.#decide(fact.requestId);
+      if (fact.kind === "quarantineChanged" && fact.runsAs) this.#runs.add(fact.runsAs);
+      if (fact.kind === "quarantined" && this.#dependencies.runsRejectedOf(fact.clientId)) this.#run(fact.requestId);
       if (fact.kind === "discardServer" && this.#incarnations.get(fact.server) === fact.incarnation)
         this.#restart(fact.server);
       if (fact.kind === "misbehaviour" && fact.accusation?.alternative)
@@ -164,6 +171,17 @@ export class SimulatedManager {
       order("one", "release", first);
       order(random.chance(0.5) ? "one" : "two", "release", first + random.between(0, 300));
     } else if (random.chance(0.5)) order("one", "confirm", first);
+  }
+
+  /** The command is repeated, because it or its record may be lost. A run that fails is left alone. */
+  #run(requestId: RequestId): void {
+    if (this.#runs.has(requestId)) return;
+    const firstMs = this.#random.fork(`run of ${requestId}`).between(5, 300);
+    const action = { kind: "release", requestId, rerun: true } as const;
+    for (let repeat = 0; repeat < RUN_COMMANDS; repeat++)
+      this.#dependencies.later(firstMs + repeat * RUN_REPEAT_MS, () =>
+        this.#sendToRegulator({ kind: "quarantineOrder", order: `run-${repeat}/${requestId}`, action }),
+      );
   }
 
   /** The health monitor saw the process die. */

@@ -13,7 +13,7 @@ import { denied } from "./attacks/denials.ts";
 import { doubled } from "./attacks/double-effects.ts";
 import { FAILURE_WORLDS } from "./attacks/failures.ts";
 import { forged, withForgedRepairs } from "./attacks/forgers.ts";
-import { held } from "./attacks/held.ts";
+import { held, reruns } from "./attacks/held.ts";
 import { plotted } from "./attacks/plot.ts";
 import { POISONING_WORLDS } from "./attacks/poisoning.ts";
 import { staleReaders } from "./attacks/stale-reads.ts";
@@ -83,6 +83,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   forgers: forged,
   greedy: withGreedyCaller,
   held,
+  reruns,
   ...INDEX_BUILD_WORLDS,
   ...JOIN_WORLDS,
   "joined-survivors": joinedSurvivors,

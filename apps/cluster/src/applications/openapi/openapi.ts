@@ -32,6 +32,7 @@ const REQUEST_STATUS_SCHEMA: Json = {
       type: "integer",
       description: "While the request is held: when it will be rejected, in milliseconds since 1970",
     },
+    runId: { type: "string", description: "If a reviewer has run it after its rejection: the ID of that run" },
     status: { type: "integer", description: "When verified: the status of its reply" },
     body: { description: "When verified: the body of its reply" },
   },

@@ -234,7 +234,7 @@ export class RegulatorLink {
   /** What the regulator would do on this decision now. */
   async preview(preview: ReviewDecision): Promise<ReviewEffects> {
     const { effects } = await this.queries.ask({ about: "effects", decision: preview });
-    return supported(preview.kind === "reject" && !effects?.isRejection ? undefined : effects);
+    return supported(effects);
   }
 
   async readRuleCounts(): Promise<readonly RuleCounts[]> {

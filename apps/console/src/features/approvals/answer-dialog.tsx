@@ -5,9 +5,9 @@ import { useRouter } from "next/navigation";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { inert } from "@/text/inert";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { Sentences } from "../quarantine/preview";
 import { type DialogPreview, PreviewedRequests, useDialogPreview } from "../quarantine/previewed-requests";
-import { ReasonDialog } from "../shell/reason-dialog";
 
 export type Approval = Answers["approvals"]["list"][number];
 
@@ -51,9 +51,8 @@ function Form({ approval, answer, onClose, shown }: AnswerProps & { shown?: Dial
       title={`${answerTitles[answer]}: ${title}`}
       description={`Asked by ${inert(by)}: “${inert(approval.reason)}”`}
       action={answerTitles[answer]}
-      isReady={shown?.isReady ?? true}
-      sending={sending}
-      onSend={(reason) => sending.mutate({ approvalId, reason, ...shown?.terms })}
+      {...shown?.sending}
+      onSend={(reason) => sending.mutateAsync({ approvalId, reason, ...shown?.terms })}
       onClose={onClose}
     >
       {shown ? (

@@ -2,14 +2,14 @@
 /** Exactly what somebody asked for, with the answers that this user may give. */
 import { findingTitles, stopText } from "@redoubt/shared";
 import Link from "next/link";
-import { useState } from "react";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { AccentLink } from "@/ui/link";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { Sentences } from "../quarantine/preview";
+import { senderOf } from "../quarantine/words";
 import { useOwnName, usePermission } from "../shell/use-permission";
 import { type Answer, AnswerDialog, type Approval, answerTitles } from "./answer-dialog";
 import { useApprovals } from "./use-approvals";
@@ -33,11 +33,13 @@ export function ApprovalCard({ approval }: { approval: Approval }) {
   const isOwn = useOwnName() === by;
   const mayDecide = usePermission("approval.decide") && !isOwn;
   const [mayWithdraw, isAdministrator] = [usePermission("approval.withdraw"), usePermission("quarantine.configure")];
-  const [answer, setAnswer] = useState<Answer | null>(null);
   const button = (each: Answer) => (
-    <Button look={each === "approve" ? "primary" : "secondary"} onClick={() => setAnswer(each)}>
+    <DialogButton
+      look={each === "approve" ? "primary" : "secondary"}
+      dialog={(close) => <AnswerDialog approval={approval} answer={each} onClose={close} />}
+    >
       {answerTitles[each]}…
-    </Button>
+    </DialogButton>
   );
   return (
     <article
@@ -64,7 +66,6 @@ export function ApprovalCard({ approval }: { approval: Approval }) {
         <AccentLink href={`/history?repair=${approval.repairId}`}>The whole plan</AccentLink>
       )}
       {!mayDecide && <p className="text-ink-soft">It awaits a second person with the approver role. {notice}</p>}
-      {answer !== null && <AnswerDialog approval={approval} answer={answer} onClose={() => setAnswer(null)} />}
     </article>
   );
 }
@@ -82,7 +83,7 @@ function Requests({ requests }: Pick<Extract<Approval, { kind: "release" }>, "re
                 {inert(request.title)}
               </Link>
             </RowHeader>
-            <Cell data-label="Client">{inert(request.client)}</Cell>
+            <Cell data-label="Client">{senderOf(request)}</Cell>
             <Cell>
               {findingTitles[request.finding]}: it {inert(stopText(request))}
             </Cell>

@@ -1,5 +1,5 @@
 "use client";
-import { useSearchParams } from "next/navigation";
+import { useQueryState } from "nuqs";
 import { Banner } from "@/ui/banner";
 import { CommandLine } from "@/ui/hash";
 import { ParentLink } from "@/ui/link";
@@ -12,7 +12,7 @@ import { useApprovals } from "./use-approvals";
 export function ApprovalsPanel() {
   const { data, error } = useApprovals();
   // The one that a mail links to comes first.
-  const id = useSearchParams().get("id");
+  const [id] = useQueryState("id");
   const approvals = data?.toSorted((one, other) => Number(other.approvalId === id) - Number(one.approvalId === id));
   return (
     <>

@@ -1,15 +1,14 @@
 "use client";
 /** The notes on an incident, and who was notified of it. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import type { FormEvent } from "react";
 import { beatMs } from "@/live/freshness";
-import { problemOf } from "@/live/problem";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
 import { TextField } from "@/ui/field";
+import { Form, FormError, SubmitButton } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { NameLink } from "@/ui/link";
 import { Section } from "@/ui/page";
 import { Status } from "@/ui/status";
@@ -17,7 +16,7 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { deliveryTones } from "../alerts/deliveries-table";
-import { useDraft } from "../shell/use-draft";
+import { useFormDraft } from "../shell/use-draft";
 import { usePermission } from "../shell/use-permission";
 
 export function Activity({ incidentId }: { incidentId: string }) {
@@ -51,28 +50,23 @@ export function Activity({ incidentId }: { incidentId: string }) {
 
 function NewNote({ incidentId }: { incidentId: string }) {
   const trpc = useTRPC();
-  const [text, setText] = useDraft(`note ${incidentId}`, "");
+  const form = useForm({ text: "" });
+  useFormDraft(form, `note ${incidentId}`);
   const add = useMutation(
-    trpc.incidents.addNote.mutationOptions(useRefresh(trpc.incidents.pathKey(), () => setText(""))),
+    trpc.incidents.addNote.mutationOptions(useRefresh(trpc.incidents.pathKey(), () => form.reset())),
   );
-  function submit(event: FormEvent) {
-    event.preventDefault();
-    add.mutate({ incidentId, text });
-  }
   return (
-    <form onSubmit={submit} className="flex flex-col items-start gap-2">
-      <TextField
-        label="New note"
-        className="w-full"
-        autoComplete="off"
-        value={text}
-        onChange={({ target }) => setText(target.value)}
-        error={add.error ? problemOf(add.error).sentence : undefined}
-      />
-      <Button size="sm" type="submit" disabled={add.isPending || text.trim() === ""}>
+    <Form
+      form={form}
+      onSend={({ text }) => add.mutateAsync({ incidentId, text })}
+      className="flex flex-col items-start gap-2"
+    >
+      <TextField label="New note" className="w-full" autoComplete="off" {...form.field("text", { required: true })} />
+      <FormError />
+      <SubmitButton size="sm" look="secondary">
         Add note
-      </Button>
-    </form>
+      </SubmitButton>
+    </Form>
   );
 }
 

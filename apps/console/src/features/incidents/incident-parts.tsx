@@ -1,7 +1,6 @@
 "use client";
 /** What both the list and the page of an incident show. */
 import { useMutation } from "@tanstack/react-query";
-import { useState } from "react";
 import { severityTones } from "@/features/overview/event-text";
 import { problemOf } from "@/live/problem";
 import { useRefresh } from "@/live/refresh";
@@ -10,6 +9,7 @@ import type { IncidentGroup } from "@/live/types";
 import { titleOf } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Badge, Status } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { SilenceDialog } from "../alerts/silence-dialog";
@@ -43,7 +43,6 @@ export function Owner({ incident: { incidentId, acknowledgedBy, closedAt } }: { 
 
 export function Silence({ incident: { subjects, silencedUntil } }: { incident: IncidentGroup }) {
   const maySilence = usePermission("alert.silence");
-  const [isAsked, setAsked] = useState(false);
   if (silencedUntil !== null)
     return (
       <span className="text-ink-soft">
@@ -52,11 +51,8 @@ export function Silence({ incident: { subjects, silencedUntil } }: { incident: I
     );
   if (!maySilence) return null;
   return (
-    <>
-      <Button size="sm" onClick={() => setAsked(true)}>
-        Silence…
-      </Button>
-      {isAsked && <SilenceDialog name={subjects[0] ?? ""} onClose={() => setAsked(false)} />}
-    </>
+    <DialogButton size="sm" dialog={(close) => <SilenceDialog name={subjects[0] ?? ""} onClose={close} />}>
+      Silence…
+    </DialogButton>
   );
 }

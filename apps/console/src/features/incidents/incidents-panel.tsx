@@ -1,12 +1,13 @@
 "use client";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
+import { useQueryStates } from "nuqs";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { IncidentGroup } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
 import { classes } from "@/ui/classes";
+import { isFiltered } from "@/ui/forms/url-state";
 import { PlainLink } from "@/ui/link";
 import { Empty, PageHeader } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -14,13 +15,11 @@ import { Ago } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { FilterBar } from "./filter-bar";
 import { Owner, Severity } from "./incident-parts";
-import { incidentsInput, incidentsShown, readFilter } from "./inputs";
+import { filterParsers, incidentsInput, incidentsShown } from "./inputs";
 
 export function IncidentsPanel() {
   const trpc = useTRPC();
-  const query = useSearchParams();
-  const filter = readFilter((name) => query.get(name));
-  const isFiltered = Object.values(filter).some((value) => value !== "");
+  const [filter] = useQueryStates(filterParsers);
   const { data, error } = useQuery({
     ...trpc.incidents.groups.queryOptions(incidentsInput(filter)),
     placeholderData: keepPreviousData,
@@ -29,11 +28,11 @@ export function IncidentsPanel() {
   return (
     <>
       <PageHeader title="Incidents" sentence="Open incidents come first, the most severe at the top." />
-      <FilterBar filter={filter} isFiltered={isFiltered} />
+      <FilterBar />
       {data === undefined ? (
         <Unavailable error={error} what="the incidents" />
       ) : data.length === 0 ? (
-        <Empty title={isFiltered ? "No matching incidents" : "No incidents"} />
+        <Empty title={isFiltered(filter) ? "No matching incidents" : "No incidents"} />
       ) : (
         <IncidentsTable incidents={data} />
       )}

@@ -1,4 +1,7 @@
 /** The filter of the Incidents page, kept in the URL. Unknown values are ignored. Pure. */
+import { createParser, type inferParserType } from "nuqs/server";
+import { urlChoice, urlText } from "../../ui/forms/url-state.ts";
+
 export const states = [
   { value: "", label: "All" },
   { value: "open", label: "Open" },
@@ -16,24 +19,21 @@ export const severities = [
 ] as const;
 
 export const incidentsShown = 100;
-const textLengthMax = 200;
 
-export function readFilter(read: (name: string) => unknown) {
-  const text = (name: string): string =>
-    String(read(name) ?? "")
-      .trim()
-      .slice(0, textLengthMax);
-  const from = new Date(text("from"));
-  return {
-    state: states.find(({ value }) => value === text("state"))?.value ?? "",
-    severity: severities.find(({ value }) => value === text("severity"))?.value ?? "",
-    subject: text("subject"),
-    text: text("text"),
-    from: from.getUTCFullYear() >= 1970 && from.getUTCFullYear() <= 9999 ? from.toISOString() : "",
-  };
+function readTime(text: string): string | null {
+  const time = new Date(text);
+  return time.getUTCFullYear() >= 1970 && time.getUTCFullYear() <= 9999 ? time.toISOString() : null;
 }
 
-export type IncidentFilter = ReturnType<typeof readFilter>;
+export const filterParsers = {
+  state: urlChoice(states.map(({ value }) => value)),
+  severity: urlChoice(severities.map(({ value }) => value)),
+  subject: urlText(),
+  text: urlText(),
+  from: createParser({ parse: readTime, serialize: String }).withDefault(""),
+};
+
+export type IncidentFilter = inferParserType<typeof filterParsers>;
 
 export const incidentsInput = ({ state, severity, subject, text, from }: IncidentFilter) => ({
   limit: incidentsShown,

@@ -9,7 +9,7 @@ import {
   type FeedEventKind,
   type FeedEventOf,
   type FeedSeverity,
-  reviewStateTitles,
+  reviewTitle,
   stopText,
 } from "@redoubt/shared";
 import { formatDuration, plural } from "../../text/format.ts";
@@ -42,8 +42,8 @@ const sentences: Sentences = {
     `Scaling ${groupTitles[component].toLowerCase()} to ${wanted}, ${state}: ${detail}`,
   "quarantine.added": ({ title, client, host, reason, check, heldUntil }) =>
     `${heldUntil ? "Held" : "Quarantined"} "${title}" of ${client} from ${host}: it ${stopText({ reason, check })}`,
-  "quarantine.changed": ({ requestId, to, by }) =>
-    `Request ${requestId.slice(0, 10)}…: ${to === "new" ? "Back in review" : reviewStateTitles[to]}${to === "expired" ? "" : ` (${by})`}`,
+  "quarantine.changed": ({ requestId, to, by, runs }) =>
+    `Request ${requestId.slice(0, 10)}…: ${to === "new" ? "Back in review" : reviewTitle(to, runs)}${to === "expired" ? "" : ` (${by})`}`,
   "host.blocked": ({ host, client }) =>
     client === host ? `Blocked client ${client}` : `Blocked ${host}${client === null ? "" : ` and client ${client}`}`,
   "host.unblocked": ({ host, by }) => `Unblocked ${host} by ${by}`,

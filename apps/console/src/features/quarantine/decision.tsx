@@ -1,6 +1,6 @@
 "use client";
 /** The foot of a review: its state, its reason and the buttons. A button's dialog shows the effects. */
-import { isDecided, isDrill, type ReviewChoice, reviewStateTitles } from "@redoubt/shared";
+import { isDecided, isDrill, REASON_LENGTH, type ReviewChoice } from "@redoubt/shared";
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
@@ -9,17 +9,19 @@ import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
 import { CheckField, TextField } from "@/ui/field";
+import { useDialog } from "@/ui/forms/dialog-host";
+import { reasonRules } from "@/ui/forms/fields";
 import { AccentLink } from "@/ui/link";
 import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
-import { reasonInput } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
-import { choiceTitle, type Deciding, DecisionDialog } from "./decision-dialog";
+import { choiceTitle, DecisionDialog } from "./decision-dialog";
+import { matchesFilters } from "./list/filters";
 import type { ReviewReason } from "./review-reason";
 import { RunResult } from "./run-result";
 import { Key, keys } from "./shortcuts";
 import type { Inbox } from "./use-inbox";
-import { hasRun, listed, stateTones } from "./words";
+import { hasRun, listed, returnText, stateTones } from "./words";
 
 type QuarantineSummary = QuarantineItem["samePayload"][number];
 
@@ -29,16 +31,22 @@ function choicesFor(item: QuarantineItem, selected: readonly QuarantineSummary[]
   if (item.state === "waiting-second" || isDrill(item)) return ["reject", "block"];
   // A held request runs when it is released.
   const mayUnblock = item.isSanctioned && selected.every(({ onQuarantine }) => onQuarantine === "reject");
-  return mayUnblock ? ["run", "unblock", "reject", "block"] : ["run", "reject", "block"];
+  const mayRun = selected.some(({ runId }) => runId === null);
+  const choices = [mayRun && "run", mayUnblock && "unblock", "reject", "block"] as const;
+  return choices.filter((choice) => choice !== false);
 }
 
 const stageOf = ({ state }: QuarantineSummary): string => (state === "claimed" ? "new" : state);
 
-/** The requests with this payload that the same decision fits. Those that arrive while the page is open are added only on request. */
-function useAlike(item: QuarantineItem): { alike: QuarantineSummary[]; later: number; addLater: () => void } {
+/** The requests with this payload that the same decision and the list's filters fit. Those that arrive while the page is open are added only on request. */
+function useAlike(
+  item: QuarantineItem,
+  { filters }: Inbox,
+): { alike: QuarantineSummary[]; later: number; addLater: () => void } {
   const present = () => new Set(item.samePayload.map(({ requestId }) => requestId));
   const [seen, setSeen] = useState(present);
-  const all = item.samePayload.filter((other) => stageOf(other) === stageOf(item) && !hasRun(other));
+  const isPicked = (other: QuarantineSummary) => matchesFilters(filters, item) && matchesFilters(filters, other);
+  const all = item.samePayload.filter((other) => stageOf(other) === stageOf(item) && !hasRun(other) && isPicked(other));
   const alike = all.filter(({ requestId }) => seen.has(requestId));
   return { alike, later: all.length - alike.length, addLater: () => setSeen(present) };
 }
@@ -47,12 +55,20 @@ export function Decision({ item, reason, inbox }: { item: QuarantineItem; reason
   const mayDecide = usePermission("quarantine.confirm");
   // Only a list by payload has shown the other requests as one with this.
   const [isForAll, setForAll] = useState(inbox.filters.by === "payload");
-  const [deciding, setDeciding] = useState<Deciding | null>(null);
-  const { alike, later, addLater } = useAlike(item);
+  const openDialog = useDialog();
+  const { alike, later, addLater } = useAlike(item, inbox);
   const selected = isForAll && alike.length > 1 ? alike : [item];
   const requestIds = selected.map(({ requestId }) => requestId);
   const about = `${inert(item.title)}, from ${listed([...new Set(selected.map(({ client }) => client))])}`;
   const choices = mayDecide ? choicesFor(item, selected) : [];
+  // While rows are selected, the keys decide those.
+  const hasKeys = inbox.selected.size === 0;
+  const open = (choice: ReviewChoice) => {
+    const deciding = { choice, requestIds, about, reason: reason.form.values.reason, onDone: inbox.beginDecision() };
+    // The reason moves into the dialog, and ends with it.
+    reason.clear();
+    openDialog((close) => <DecisionDialog {...deciding} onClose={close} />);
+  };
   return (
     <aside
       aria-label="Decision"
@@ -88,31 +104,32 @@ export function Decision({ item, reason, inbox }: { item: QuarantineItem; reason
                 key={choice}
                 look={choice === "block" ? "danger" : "secondary"}
                 className="max-sm:h-10"
-                aria-keyshortcuts={keys[choice]}
-                onClick={() => setDeciding({ choice, requestIds, about, onDone: inbox.beginDecision() })}
+                aria-keyshortcuts={hasKeys ? keys[choice] : undefined}
+                onClick={() => open(choice)}
               >
-                {choiceTitle(choice, requestIds.length)}… <Key name={keys[choice]} />
+                {choiceTitle(choice, requestIds.length)}… {hasKeys && <Key name={keys[choice]} />}
               </Button>
             ))}
           </div>
         </div>
       )}
-      {deciding !== null && <DecisionDialog deciding={deciding} reason={reason} onClose={() => setDeciding(null)} />}
     </aside>
   );
 }
 
 function ReasonBox({ reason }: { reason: ReviewReason }) {
-  const { error, ...input } = reasonInput(reason);
+  const { error, ...input } = reason.form.field("reason", reasonRules);
   return (
     <TextField
       {...input}
-      ref={reason.field}
+      label="Reason"
+      maxLength={REASON_LENGTH.max}
       className="min-w-48 flex-1 [&>label]:sr-only"
       placeholder="Reason, for the audit log"
       autoComplete="off"
-      hint={undefined}
-      error={error && "Give a reason of at least 3 characters, and press Enter."}
+      error={
+        error && reason.text === undefined ? "Give a reason of at least 3 characters, and press Enter." : undefined
+      }
       onKeyDown={({ key, currentTarget }) => {
         if (key === "Enter") reason.submit();
         if (key === "Escape") currentTarget.blur();
@@ -146,7 +163,8 @@ function Standing({ item }: { item: QuarantineItem }) {
   const { who, run, state } = item;
   return (
     <div className="flex min-w-0 flex-wrap items-center gap-x-3 gap-y-1 text-ink-soft [overflow-wrap:anywhere]">
-      <Status tone={stateTones[state]}>{reviewStateTitles[state]}</Status>
+      <Status tone={stateTones[state]}>{item.stateTitle}</Status>
+      {who.returned !== null && <p className="text-ink">{returnText(who.returned)}</p>}
       {who.claimedBy !== null && !isDecided(state) && <p>Claimed by {inert(who.claimedBy)}.</p>}
       {who.deadline !== null && (
         <p>
@@ -165,10 +183,10 @@ function Standing({ item }: { item: QuarantineItem }) {
           {who.decisionReason !== null && `: “${inert(who.decisionReason)}”`}
         </p>
       )}
-      {(run !== null || hasRun(item)) && (
+      {run !== null && (
         <p className="flex flex-wrap items-center gap-x-3">
-          After its release: {run === null ? "it ran." : <RunResult run={run} />}
-          <AccentLink href={`/requests/${run?.runsAs ?? item.requestId}`}>Trace of that run</AccentLink>
+          Run by {run.by === null ? "a reviewer" : inert(run.by)}: <RunResult run={run} />
+          <AccentLink href={`/requests/${run.runsAs}`}>Trace of that run</AccentLink>
         </p>
       )}
     </div>

@@ -1,6 +1,5 @@
 "use client";
 /** The evidence on a quarantined request, in the order in which a reviewer needs them. */
-import { type QuarantineState, reviewStateTitles } from "@redoubt/shared";
 import Link from "next/link";
 import type { ReactNode } from "react";
 import type { QuarantineItem } from "@/live/types";
@@ -78,7 +77,10 @@ function RequestFacts({ item }: { item: QuarantineItem }) {
             </span>,
           ],
           ["Size", `${formatBytes(request.sizeBytes)}, ${inert(request.contentType)}`],
-          ["Answered with", item.replyStatus === null ? "not known" : String(item.replyStatus)],
+          [
+            item.runId === null || item.runId === item.requestId ? "Answered with" : "First answered with",
+            item.replyStatus === null ? "not known" : String(item.replyStatus),
+          ],
         ]}
       />
       {request.hostNote !== null && (
@@ -181,7 +183,7 @@ function History({ item }: { item: QuarantineItem }) {
                 <Hash value={similar.requestId} />
               </Link>
               <span>{similar.relation}</span>
-              <span className="text-ink-soft">{reviewStateTitles[similar.outcome as QuarantineState]}</span>
+              <span className="text-ink-soft">{similar.stateTitle}</span>
               <Time iso={similar.at} className="text-ink-faint text-xs" />
             </li>
           ))}

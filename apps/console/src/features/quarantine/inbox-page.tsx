@@ -1,7 +1,8 @@
 /** The first paint of both of the inbox's routes. */
 import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
+import { createLoader } from "nuqs/server";
 import { manager } from "@/server/manager";
-import { listInput, readFilters } from "./list/filters";
+import { filterParsers, listInput } from "./list/filters";
 import { QuarantinePanel } from "./quarantine-panel";
 import { byDeadline, requestOf } from "./list/queue";
 
@@ -12,8 +13,7 @@ interface InboxPageProps {
 
 export async function InboxPage({ query, requestId }: InboxPageProps) {
   const { queryClient, trpc } = await manager();
-  const given = Object.entries(query).filter((entry): entry is [string, string] => typeof entry[1] === "string");
-  const list = trpc.quarantine.groups.queryOptions(listInput(readFilters(new URLSearchParams(given))));
+  const list = trpc.quarantine.groups.queryOptions(listInput(createLoader(filterParsers)(query)));
   await queryClient.prefetchQuery(list);
   const [first] = byDeadline(queryClient.getQueryData(list.queryKey)?.groups ?? []);
   const shown = requestId ?? (first && requestOf(first));

@@ -61,7 +61,7 @@ export function ItemPanel({ requestId, inbox, takesFocus, showsEvidence, onShowE
           )}
         </section>
       </div>
-      <Decision item={item} reason={reason} inbox={inbox} />
+      <Decision key={inbox.query} item={item} reason={reason} inbox={inbox} />
     </>
   );
 }

@@ -1,6 +1,6 @@
 "use client";
 /** Decisions with their progress: the latest ones, and one with a result for each request. */
-import { reviewStateTitles } from "@redoubt/shared";
+import { reviewTitle } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
 import { History } from "lucide-react";
 import Link from "next/link";
@@ -21,7 +21,7 @@ import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import type { Decided } from "./decision-dialog";
 import { RunResult } from "./run-result";
-import { stateTones } from "./words";
+import { senderOf, stateTones } from "./words";
 
 type Job = Answers["quarantine"]["jobs"][number];
 
@@ -94,7 +94,7 @@ export function LastDecision({ done, onOpen }: { done: Decided; onOpen: (request
   const [first] = requests;
   return (
     <span className="flex min-w-0 items-center gap-2 py-1">
-      <Status tone={stateTones[state]}>{state === "new" ? "Reopened" : reviewStateTitles[state]}:</Status>
+      <Status tone={stateTones[state]}>{state === "new" ? "Reopened" : reviewTitle(state, runs.length > 0)}:</Status>
       {first !== undefined && requests.length === 1 ? (
         <button type="button" className={`truncate ${link}`} onClick={() => onOpen(first.requestId)}>
           {inert(first.title)}
@@ -161,7 +161,7 @@ export function JobPanel({ jobId }: { jobId: string }) {
                   {inert(request.title)}
                 </Link>
               </RowHeader>
-              <Cell data-label="Client">{inert(request.client)}</Cell>
+              <Cell data-label="Client">{senderOf(request)}</Cell>
               <Cell className="text-ink-soft">
                 <Time iso={request.at} />
               </Cell>

@@ -8,7 +8,7 @@ import { classes } from "@/ui/classes";
 import { CommandLine } from "@/ui/hash";
 import { Unavailable } from "@/ui/unavailable";
 import { FilterBar } from "./list/filter-bar";
-import { noFilters, writeFilters } from "./list/filters";
+import { writeFilters } from "./list/filters";
 import { ItemPanel } from "./item-panel";
 import { LastDecision, RecentJobs } from "./jobs";
 import { rowIndexOf } from "./list/queue";
@@ -125,7 +125,7 @@ function Review({ inbox, requestId }: { inbox: Inbox; requestId: string }) {
 }
 
 function Nothing({ inbox: { filters, data } }: { inbox: Inbox }) {
-  const isFiltered = writeFilters({ ...filters, by: noFilters.by }) !== "";
+  const isFiltered = writeFilters({ ...filters, by: null }) !== "";
   const decided = data ? data.counts.confirmed + data.counts.rejected + data.counts.released : 0;
   return (
     <div className="m-auto px-6 py-12 text-center">

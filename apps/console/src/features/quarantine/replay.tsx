@@ -2,13 +2,14 @@
 /** Lets a reviewer run the request without any effect, on the current version of the application or on another. */
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import Link from "next/link";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { CheckField, SelectField } from "@/ui/field";
+import { Form } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { Unavailable } from "@/ui/unavailable";
 import { usePermission } from "../shell/use-permission";
 import { ReplayResult } from "./replay-result";
@@ -24,8 +25,8 @@ function ReplayForm({ requestId, reason }: { requestId: string; reason: ReviewRe
   const trpc = useTRPC();
   const queries = useQueryClient();
   const mayReadMasked = usePermission("payload.read");
-  const [chosen, setChosen] = useState("");
-  const [unmask, setUnmask] = useState(false);
+  const form = useForm({ version: "", unmask: false });
+  const { version: chosen, unmask } = form.values;
   const versions = useQuery({ ...trpc.quarantine.replayVersions.queryOptions(), refetchInterval: beatMs });
   // The verdict is added to the request's notes.
   const onSuccess = () => void queries.invalidateQueries({ queryKey: trpc.quarantine.item.queryKey({ requestId }) });
@@ -39,27 +40,22 @@ function ReplayForm({ requestId, reason }: { requestId: string; reason: ReviewRe
   const needsReason = unmask || !mayReadMasked;
   return (
     <div className="flex flex-col gap-3">
-      <form
+      <Form
+        form={form}
         className="flex flex-col gap-2"
-        onSubmit={(event) => {
-          event.preventDefault();
+        onSend={() => {
           if (needsReason) reason.require((text) => replay.mutate({ requestId, version, unmask, reason: text }));
-          else replay.mutate({ requestId, version, unmask, ...(reason.isEnough && { reason: reason.text }) });
+          else replay.mutate({ requestId, version, unmask, reason: reason.text });
         }}
       >
         <div className="flex flex-wrap items-end gap-2">
-          <SelectField
-            label="Application version"
-            options={options}
-            value={version}
-            onChange={(event) => setChosen(event.target.value)}
-          />
+          <SelectField label="Application version" options={options} {...form.field("version")} value={version} />
           <Button type="submit" disabled={replay.isPending}>
             {replay.isPending ? "Replaying…" : "Replay"}
           </Button>
         </div>
-        <CheckField label="Show confidential values" checked={unmask} onChange={() => setUnmask(!unmask)} />
-      </form>
+        <CheckField label="Show confidential values" {...form.field("unmask")} />
+      </Form>
       {!versions.data.some(({ role }) => role === "candidate") && <NoCandidate />}
       {replay.isError && <Banner tone="bad" title={problemOf(replay.error).sentence} urgent />}
       {replay.data !== undefined && <ReplayResult replay={replay.data} />}

@@ -1,30 +1,45 @@
 "use client";
-/** A review has one reason, in the decision panel. Reading the payload and replaying use it too. */
-import { type RefObject, useRef } from "react";
-import { type Reason, useReason } from "../shell/reason-field";
+/** A review has one reason, in the decision panel. Reading the payload and replaying use it, and a decision starts from it. */
+import { useRef } from "react";
+import { reasonRules } from "@/ui/forms/fields";
+import { type FormState, useForm } from "@/ui/forms/use-form";
+import { useFormDraft } from "../shell/use-draft";
 
-export interface ReviewReason extends Reason {
-  readonly field: RefObject<HTMLInputElement | null>;
+export interface ReviewReason {
+  readonly form: FormState<{ reason: string }>;
+  /** Undefined while it is too short. */
+  readonly text: string | undefined;
   /** If the reason is missing, moves the focus to its field, where Enter then continues with the action. */
   readonly require: (action: (reason: string) => void) => void;
   /** For Enter in the field. */
   readonly submit: () => void;
+  readonly clear: () => void;
 }
 
 export function useReviewReason(requestId: string): ReviewReason {
-  const reason = useReason(`reason ${requestId}`);
-  const field = useRef<HTMLInputElement>(null);
+  const form = useForm({ reason: "" });
+  const forget = useFormDraft(form, `reason ${requestId}`);
   const waiting = useRef<(reason: string) => void>(null);
+  const typed = form.values.reason.trim();
+  const text = reasonRules.check?.(typed) === undefined ? typed : undefined;
   const require = (action: (reason: string) => void) => {
-    waiting.current = reason.isGiven() ? null : action;
-    if (waiting.current === null) action(reason.text);
-    else field.current?.focus();
+    waiting.current = text === undefined ? action : null;
+    if (text !== undefined) return action(text);
+    // At once, because the next key may already be the reason's first letter.
+    document.querySelector<HTMLElement>("main input[name=reason]")?.focus();
+    void form.trigger();
   };
   const submit = () => {
-    if (!reason.isGiven()) return;
-    field.current?.blur();
-    waiting.current?.(reason.text);
+    void form.trigger();
+    if (text === undefined) return;
+    (document.activeElement as HTMLElement | null)?.blur();
+    waiting.current?.(text);
     waiting.current = null;
   };
-  return { ...reason, field, require, submit };
+  const clear = () => {
+    waiting.current = null;
+    form.reset();
+    forget();
+  };
+  return { form, text, require, submit, clear };
 }

@@ -1,14 +1,14 @@
 import type { QuarantineItem } from "@/live/types";
 import { Status } from "@/ui/status";
 
-type Run = NonNullable<QuarantineItem["run"]>;
+type Run = Pick<NonNullable<QuarantineItem["run"]>, "outcome" | "replyStatus">;
 
 const outcomes = {
   decided: ["idle", "Not run"],
   skipped: ["idle", "Had run before"],
   waiting: ["accent", "Waiting"],
   failed: ["bad", "Failed, and is in quarantine again"],
-  unknown: ["warn", "Ran; its reply is no longer kept"],
+  unknown: ["warn", "Its result is not known"],
 } as const;
 
 /** What became of a request that a reviewer released. */

@@ -1,12 +1,11 @@
 "use client";
-import { reviewStateTitles } from "@redoubt/shared";
 import Link from "next/link";
 import type { QuarantineItem } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
-import { stateTones } from "./words";
+import { senderOf, stateTones } from "./words";
 
 /** Everybody who sent this payload. */
 export function SamePayload({ item }: { item: QuarantineItem }) {
@@ -14,14 +13,14 @@ export function SamePayload({ item }: { item: QuarantineItem }) {
     <Table label="Requests with this payload" stacks className="max-h-96 overflow-y-auto">
       <Head titles={["Client", "Address", "Stopped", "State"]} />
       <tbody>
-        {item.samePayload.map(({ requestId, client, host, at, state }) => (
+        {item.samePayload.map(({ requestId, host, at, state, stateTitle, ...sender }) => (
           <Row key={requestId}>
             <RowHeader className="max-w-64 break-words">
               {requestId === item.requestId ? (
-                `${inert(client)} (this request)`
+                `${senderOf(sender)} (this request)`
               ) : (
                 <Link href={`/quarantine/${requestId}`} prefetch={false} className="underline underline-offset-2">
-                  {inert(client)}
+                  {senderOf(sender)}
                 </Link>
               )}
             </RowHeader>
@@ -30,7 +29,7 @@ export function SamePayload({ item }: { item: QuarantineItem }) {
               <Time iso={at} />
             </Cell>
             <Cell>
-              <Status tone={stateTones[state]}>{reviewStateTitles[state]}</Status>
+              <Status tone={stateTones[state]}>{stateTitle}</Status>
             </Cell>
           </Row>
         ))}

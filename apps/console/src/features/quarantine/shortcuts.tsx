@@ -5,7 +5,8 @@ import { useEffect, useState } from "react";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { CheckField } from "@/ui/field";
-import { useDraft } from "../shell/use-draft";
+import { useForm } from "@/ui/forms/use-form";
+import { useFormDraft } from "../shell/use-draft";
 
 export const keys = {
   next: "j",
@@ -70,7 +71,9 @@ export const Key = ({ name }: { name: string }) => (
 
 export function Shortcuts() {
   const [isOpen, setOpen] = useState(false);
-  const [isOff, setOff] = useDraft("shortcuts off", false);
+  const form = useForm({ isOff: false });
+  useFormDraft(form, "shortcuts");
+  const { isOff } = form.values;
   useEffect(() => {
     if (isOff) return undefined;
     window.addEventListener("keydown", pressControl);
@@ -87,7 +90,7 @@ export function Shortcuts() {
           open
           onOpenChange={setOpen}
           title="Keyboard shortcuts"
-          description="A decision's key opens its dialog for the request that is shown. The next request follows."
+          description="A decision's key opens its dialog for the selected rows, or else for the request that is shown. The next request follows."
         >
           <div className="mb-4 grid gap-x-10 gap-y-2 sm:grid-cols-2">
             {listed.map((column) => (
@@ -103,7 +106,7 @@ export function Shortcuts() {
               </dl>
             ))}
           </div>
-          <CheckField label="Turn them off in this tab" checked={isOff} onChange={() => setOff(!isOff)} />
+          <CheckField label="Turn them off in this tab" {...form.field("isOff")} />
         </Dialog>
       )}
     </>

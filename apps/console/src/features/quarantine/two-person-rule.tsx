@@ -2,14 +2,14 @@
 /** Shows and changes for which quarantine reasons a release needs two people. */
 import { type QuarantineReason, quarantineReasons } from "@redoubt/shared";
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
-import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
-import { Button } from "@/ui/button";
 import { CheckField } from "@/ui/field";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { ReasonField } from "@/ui/forms/fields";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
 import { reasonTitles } from "./words";
 
@@ -24,7 +24,6 @@ function describe(reasons: readonly QuarantineReason[]): string {
 export function TwoPersonRule() {
   const trpc = useTRPC();
   const mayChange = usePermission("quarantine.configure");
-  const [isOpen, setOpen] = useState(false);
   const { data: rule, error } = useQuery(trpc.quarantine.twoPersonRule.queryOptions());
   return (
     <Section id="two-person-rule" title="Two-person rule">
@@ -34,11 +33,10 @@ export function TwoPersonRule() {
         <p className="mb-2 text-ink-soft">{describe(rule.reasons)}</p>
       )}
       {mayChange && rule !== undefined && (
-        <Button size="sm" onClick={() => setOpen(true)}>
+        <DialogButton size="sm" dialog={(close) => <RuleDialog reasons={rule.reasons} onClose={close} />}>
           Change…
-        </Button>
+        </DialogButton>
       )}
-      {isOpen && rule !== undefined && <RuleDialog reasons={rule.reasons} onClose={() => setOpen(false)} />}
     </Section>
   );
 }
@@ -46,36 +44,28 @@ export function TwoPersonRule() {
 function RuleDialog({ reasons, onClose }: { reasons: QuarantineReason[]; onClose: () => void }) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
-  const reason = useReason();
-  const [chosen, setChosen] = useState(reasons);
+  const form = useForm({ reasons, reason: "" });
   const onSuccess = async () => {
     await queryClient.invalidateQueries({ queryKey: trpc.quarantine.pathKey() });
     onClose();
   };
   const save = useMutation(trpc.quarantine.setTwoPersonRule.mutationOptions({ onSuccess }));
-  const toggle = (one: QuarantineReason) =>
-    setChosen(chosen.includes(one) ? chosen.filter((each) => each !== one) : [...chosen, one]);
   return (
     <FormDialog
       title="Two-person rule"
       description="It also applies to requests that are in quarantine now. Only a user with the approver role can agree to a release, so add one first."
       action="Save"
-      sending={save}
-      onSend={() => reason.isGiven() && save.mutate({ reasons: chosen, reason: reason.text })}
+      form={form}
+      onSend={(values) => save.mutateAsync(values)}
       onClose={onClose}
     >
       <fieldset className="grid gap-2 sm:grid-cols-2">
         <legend className="mb-2 font-medium">Two people release a request stopped by</legend>
         {quarantineReasons.map((each) => (
-          <CheckField
-            key={each}
-            label={reasonTitles[each]}
-            checked={chosen.includes(each)}
-            onChange={() => toggle(each)}
-          />
+          <CheckField key={each} label={reasonTitles[each]} value={each} {...form.register("reasons")} />
         ))}
       </fieldset>
-      <ReasonField reason={reason} />
+      <ReasonField form={form} />
     </FormDialog>
   );
 }

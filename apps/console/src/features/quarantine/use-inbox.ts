@@ -1,13 +1,16 @@
 "use client";
 /** The inbox's list, and the request that is open beside it. */
+import { REVIEW_REQUESTS_MAX } from "@redoubt/shared";
 import { keepPreviousData, useQuery, useQueryClient } from "@tanstack/react-query";
-import { usePathname, useSearchParams } from "next/navigation";
+import { usePathname } from "next/navigation";
+import { useQueryStates } from "nuqs";
 import { useEffect, useMemo, useReducer, useRef, useState, useSyncExternalStore } from "react";
 import { beatMs } from "@/live/freshness";
-import { useTRPC } from "@/live/trpc";
+import { useTRPC, useTRPCClient } from "@/live/trpc";
 import type { Decided } from "./decision-dialog";
-import { type Filters, listInput, readFilters, writeFilters } from "./list/filters";
+import { type Filters, filterParsers, listInput, writeFilters } from "./list/filters";
 import { byDeadline, decidableIn, neighbourOf, nextAfter, offsetFor, requestOf } from "./list/queue";
+import { type Selection, without } from "./list/selection";
 
 const INBOX_PATH = /^\/quarantine(?:\/([0-9a-f]{64}))?$/;
 const SIDE_BY_SIDE = "(width >= 64rem)";
@@ -19,8 +22,8 @@ function useAddressedRequest(query: string) {
   const [, render] = useReducer((count: number) => count + 1, 0);
   const current = () => (INBOX_PATH.test(location.pathname) ? location.pathname : routed);
   const pathname = useSyncExternalStore(never, current, () => routed);
-  const go = (requestId: string | null, how: "pushState" | "replaceState", search = query) => {
-    window.history[how](null, "", `/quarantine${requestId === null ? "" : `/${requestId}`}${search}`);
+  const go = (requestId: string | null, how: "pushState" | "replaceState") => {
+    window.history[how](null, "", `/quarantine${requestId === null ? "" : `/${requestId}`}${query}`);
     render();
   };
   return { addressed: INBOX_PATH.exec(pathname)?.[1] ?? null, go };
@@ -50,13 +53,35 @@ function useQueue(filters: Filters, query: string) {
   };
 }
 
+const nothing: Selection = new Map();
+
+/** It ends with the filters. A ticked row may be far out of view when somebody else decides it, or when it expires. */
+function useSelection(query: string) {
+  const [ticked, setTicked] = useState({ query, selection: nothing });
+  if (ticked.query !== query) setTicked({ query, selection: nothing });
+  const [trpc, client] = [useTRPC(), useTRPCClient()];
+  const requestIds = [...ticked.selection.keys()].slice(0, REVIEW_REQUESTS_MAX);
+  const { data: decided = [] } = useQuery({
+    queryKey: [[...trpc.quarantine.pathKey()[0], "decidedAmong"], requestIds],
+    queryFn: () => client.quarantine.decidedAmong.mutate({ requestIds }),
+    enabled: requestIds.length > 0,
+    placeholderData: requestIds.length > 0 ? keepPreviousData : [],
+    gcTime: 0,
+  });
+  return {
+    selected: without(ticked.selection, decided),
+    select: (selection: Selection) => setTicked({ query, selection }),
+  };
+}
+
 export type Inbox = ReturnType<typeof useInbox>;
 
 export function useInbox() {
-  const filters = readFilters(new URLSearchParams(useSearchParams().toString()));
+  const [filters, setFilters] = useQueryStates(filterParsers);
   const query = writeFilters(filters);
   const { addressed, go } = useAddressedRequest(query);
   const queue = useQueue(filters, query);
+  const selection = useSelection(query);
   const { rows } = queue;
 
   // Without a request in the address, the first one is opened. It stays open whatever then happens to the list.
@@ -101,6 +126,7 @@ export function useInbox() {
 
   return {
     ...queue,
+    ...selection,
     filters,
     query,
     shownId,
@@ -111,6 +137,9 @@ export function useInbox() {
     beginDecision,
     open: (requestId: string | null) => go(requestId, "pushState"),
     stepTo: (requestId: string | undefined) => requestId !== undefined && go(requestId, "replaceState"),
-    filter: (changed: Filters) => go(null, "replaceState", writeFilters(changed)),
+    filter(changed: Partial<Filters>) {
+      if (addressed !== null) go(null, "replaceState");
+      void setFilters(changed);
+    },
   };
 }

@@ -9,7 +9,7 @@ import { AccentLink, NameLink } from "@/ui/link";
 import { Badge } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { withOriginLink } from "../requests/origin-link";
-import { findingTones, hasRun } from "./words";
+import { findingTones, senderOf } from "./words";
 
 const objectsShown = 6;
 
@@ -21,18 +21,21 @@ export function Verdict({ item, takesFocus }: { item: QuarantineItem; takesFocus
   }, [takesFocus]);
   const { requestId, conclusion, verdict, request } = item;
   const isOpen = !isDecided(item.state);
-  const change = hasRun(item) ? "Objects" : item.heldUntil === null ? "Would have changed" : "Would change";
+  const change =
+    item.runId !== null ? "Its run could change" : item.heldUntil === null ? "Would have changed" : "Would change";
   const facts: Fact[] = [
     [
       "Sent by",
       <>
-        <span className="font-medium">{inert(request.principal)}</span> from {inert(request.host)} at{" "}
+        <span className="font-medium">{senderOf(item)}</span> from {inert(request.host)} at{" "}
         <Time iso={request.receivedAt} />
       </>,
     ],
     [change, <Changes key="changes" item={item} />],
     ["Why it was stopped", withOriginLink(verdict.sentence)],
   ];
+  const fields = item.offendingFields.map((field) => inert(field));
+  if (fields.length > 0) facts.push([fields.length === 1 ? "Offending field" : "Offending fields", fields.join(", ")]);
   return (
     <section aria-label="Verdict" className="flex flex-col gap-3 [overflow-wrap:anywhere]">
       <div>
@@ -46,6 +49,11 @@ export function Verdict({ item, takesFocus }: { item: QuarantineItem; takesFocus
           <AccentLink href={`/requests/${requestId}`} prefetch={false}>
             Request trace
           </AccentLink>
+          {item.runOf !== null && (
+            <AccentLink href={`/quarantine/${item.runOf}`} prefetch={false}>
+              It is the run of a rejected request
+            </AccentLink>
+          )}
         </p>
       </div>
       <div className="max-sm:[&_dd]:mb-1.5 max-sm:[&_dl]:grid-cols-1 max-sm:[&_dl]:gap-y-0">
@@ -59,8 +67,8 @@ export function Verdict({ item, takesFocus }: { item: QuarantineItem; takesFocus
 function Changes({ item: { did, request } }: { item: QuarantineItem }) {
   const written = did.objects.filter(({ mode }) => mode === "written").map(({ object }) => object);
   if (request.sizeBytes === 0) return "Not known, because retention has erased its payload.";
-  if (did.objects.length === 0) return "Its input names no object.";
-  if (written.length === 0) return "Nothing: it may only read.";
+  if (did.others === null) return "Not known, because its input does not fit the current version.";
+  if (written.length + did.others.length === 0) return "Nothing: it may only read.";
   return (
     <>
       {written.slice(0, objectsShown).map((object, index) => (
@@ -70,6 +78,8 @@ function Changes({ item: { did, request } }: { item: QuarantineItem }) {
         </Fragment>
       ))}
       {written.length > objectsShown && ` and ${written.length - objectsShown} more`}
+      {written.length > 0 && did.others.length > 0 && ", "}
+      {inert(did.others.join(", "))}
     </>
   );
 }

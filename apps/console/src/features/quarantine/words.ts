@@ -1,5 +1,6 @@
 /** Labels and status colours for the reasons and states of quarantined requests. */
 import type { Finding, QuarantineReason, QuarantineState } from "@redoubt/shared";
+import type { QuarantineItem } from "../../live/types.ts";
 import { inert } from "../../text/inert.ts";
 import type { Tone } from "../../ui/tone.ts";
 
@@ -39,6 +40,15 @@ export const stateTones: Record<QuarantineState, Tone> = {
 /** A held request runs when it is released, and that cannot be undone. */
 export const hasRun = ({ state, onQuarantine }: { state: QuarantineState; onQuarantine: string }): boolean =>
   state === "released" && onQuarantine === "hold";
+
+/** The ID stays in view, because a user chooses their own name. */
+export const senderOf = ({ client, clientName }: { client: string; clientName: string | null }): string =>
+  clientName === null ? inert(client) : `${inert(clientName)} (${inert(client)})`;
+
+const returnVerbs = { declined: "Declined", withdrawn: "Withdrawn", reopened: "Reopened", failed: "Released" } as const;
+
+export const returnText = ({ how, by, reason }: NonNullable<QuarantineItem["who"]["returned"]>): string =>
+  `${returnVerbs[how]} by ${inert(by)}: “${inert(reason)}”`;
 
 const namesShown = 4;
 

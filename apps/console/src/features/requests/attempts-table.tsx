@@ -16,11 +16,13 @@ type Test = RequestHistory["tests"][number];
 
 const verdictTones: Record<Test["verdict"], Tone> = { passed: "good", failed: "bad", "could not run": "warn" };
 
-export function AttemptsTable({ attempts, tests }: Pick<RequestHistory, "attempts" | "tests">) {
-  if (attempts.length === 0)
+export function AttemptsTable({ request: { attempts, tests, quarantine, log } }: { request: RequestHistory }) {
+  const wasStopped = log === "L1" && (quarantine?.reason === "rule" || quarantine?.reason === "signature");
+  if (attempts.length === 0 && wasStopped)
     return (
       <Empty title="It was never executed">It was stopped at admission, before it reached an execution server.</Empty>
     );
+  if (attempts.length === 0) return <Empty title={log === "L3" ? "No attempt yet" : "No attempt is on record"} />;
   return (
     <Table label="Attempts" stacks>
       <Head titles={["Attempt", "Executed by", { figures: "After" }, "Verdicts", "Outcome"]} />
@@ -62,7 +64,7 @@ function AttemptRow({ attempt, tests }: { attempt: Attempt; tests: readonly Test
           {silent.map((server) => (
             <li key={server}>
               <Status tone="idle">
-                {server} {outcome === "under way" ? "no verdict yet" : "not needed"}
+                {server} {outcome === "under way" ? "no verdict yet" : "no verdict on record"}
               </Status>
             </li>
           ))}

@@ -1,22 +1,20 @@
 "use client";
-/** The button that cancels a pending request. Its dialog outlives the button, so that it can report a late command. */
+/** The button that cancels a pending request. */
 import { useMutation } from "@tanstack/react-query";
-import { useState } from "react";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { CommandLine } from "@/ui/hash";
-import { ReasonDialog } from "../shell/reason-dialog";
 import { usePermission } from "../shell/use-permission";
 
 export function CancelRequest({ requestId, isPending }: { requestId: string; isPending: boolean }) {
   const mayCancel = usePermission("request.cancel");
-  const [isOpen, setOpen] = useState(false);
+  if (!mayCancel || !isPending) return null;
   return (
-    <>
-      {mayCancel && isPending && <Button onClick={() => setOpen(true)}>Cancel request…</Button>}
-      {isOpen && <CancelDialog requestId={requestId} onClose={() => setOpen(false)} />}
-    </>
+    <DialogButton dialog={(close) => <CancelDialog requestId={requestId} onClose={close} />}>
+      Cancel request…
+    </DialogButton>
   );
 }
 
@@ -32,8 +30,7 @@ function CancelDialog({ requestId, onClose }: { requestId: string; onClose: () =
       action="Cancel request"
       look="danger"
       leave="Close"
-      sending={cancel}
-      onSend={(reason) => cancel.mutate({ requestId, reason })}
+      onSend={(reason) => cancel.mutateAsync({ requestId, reason })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt request cancel ${requestId.slice(0, 12)}`} />}
     />

@@ -1,5 +1,4 @@
 "use client";
-import { reviewStateTitles } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
@@ -14,6 +13,8 @@ import { PageHeader, Section } from "@/ui/page";
 import { Badge } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { RunResult } from "../quarantine/run-result";
+import { returnText } from "../quarantine/words";
 import { AttemptsTable } from "./attempts-table";
 import { CancelRequest } from "./cancel-request";
 import { ClientView } from "./client-view";
@@ -85,11 +86,14 @@ function isOpen(data: RequestHistory | undefined): boolean {
 }
 
 function History({ request }: { request: RequestHistory }) {
-  const { trace, fault, attempts, versions, hops, unknown } = request;
+  const { trace, fault, versions, hops, unknown } = request;
   const nowMs = request.log === "L3" && trace !== null ? Date.parse(request.asOf) - trace.since : null;
   const timeline = trace === null ? null : timelineOf(trace.hops, nowMs);
   return (
     <div className="flex flex-col gap-6">
+      {request.runs.map((run) => (
+        <RunBanner key={run.runsAs} run={run} traced={request.requestId} />
+      ))}
       {unknown.length > 0 && (
         <Banner tone="idle" title="Some details are missing">
           {unknown.join(" ")}
@@ -116,7 +120,7 @@ function History({ request }: { request: RequestHistory }) {
       )}
       <div className="grid grid-cols-[minmax(0,1fr)] items-start gap-x-6 gap-y-6 2xl:grid-cols-2">
         <Section id="attempts" title="Attempts and verdicts">
-          <AttemptsTable attempts={attempts} tests={request.tests} />
+          <AttemptsTable request={request} />
         </Section>
         <Section id="versions" title="Versions written">
           <VersionsWritten versions={versions} isPending={request.log === "L3"} />
@@ -127,6 +131,28 @@ function History({ request }: { request: RequestHistory }) {
         <HopsTable hops={hops} />
       </details>
     </div>
+  );
+}
+
+/** Links a rejected request and its run with each other. */
+function RunBanner({ run, traced }: { run: RequestHistory["runs"][number]; traced: string }) {
+  const { requestId, runsAs, by, at } = run;
+  if (requestId === runsAs) return null;
+  const [who, isRun] = [by === null ? "A reviewer" : inert(by), traced === runsAs];
+  return (
+    <Banner
+      tone="idle"
+      title={isRun ? `${who} started this run of a rejected request` : `${who} ran this request after its rejection`}
+    >
+      <span className="flex flex-wrap items-center gap-x-3">
+        {at !== null && <Time iso={at} />}
+        {!isRun && <RunResult run={run} />}
+        <span>The sender gets the run's reply if it polls, or retries with the same key.</span>
+        <AccentLink href={`/requests/${isRun ? requestId : runsAs}`}>
+          {isRun ? "Trace of the rejected request" : "Trace of that run"}
+        </AccentLink>
+      </span>
+    </Banner>
   );
 }
 
@@ -153,14 +179,15 @@ function RequestFacts({ request }: { request: RequestHistory }) {
               [
                 "Review",
                 <span key="quarantine">
-                  {reviewStateTitles[quarantine.state]}
+                  {quarantine.stateTitle}
                   {quarantine.decidedBy !== null && ` by ${inert(quarantine.decidedBy)}`}
                   {quarantine.decidedAt !== null && (
                     <>
                       , <Time iso={quarantine.decidedAt} />
                     </>
                   )}
-                  {quarantine.decisionReason !== null && `: ${inert(quarantine.decisionReason)}`}{" "}
+                  {quarantine.decisionReason !== null && `: ${inert(quarantine.decisionReason)}`}
+                  {quarantine.returned !== null && `. ${returnText(quarantine.returned)}`}{" "}
                   <AccentLink href={`/quarantine/${request.requestId}`}>View evidence</AccentLink>
                 </span>,
               ],

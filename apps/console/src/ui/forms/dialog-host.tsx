@@ -18,13 +18,17 @@ const Open = createContext<(content: DialogContent) => void>(() => {
 export function DialogHost({ children }: { children: ReactNode }) {
   const pathname = usePathname();
   const count = useRef(0);
-  const [shown, setShown] = useState<{ key: number; content: DialogContent } | null>(null);
+  const [shown, setShown] = useState<{ key: number; content: DialogContent; path: string } | null>(null);
   const [page, setPage] = useState(pathname);
   if (page !== pathname) {
     setPage(pathname);
-    setShown(null);
+    // The router follows the address after a moment, in which the next dialog may have been opened.
+    if (shown?.path !== pathname) setShown(null);
   }
-  const open = useCallback((content: DialogContent) => setShown({ key: ++count.current, content }), []);
+  const open = useCallback(
+    (content: DialogContent) => setShown({ key: ++count.current, content, path: location.pathname }),
+    [],
+  );
   // The late answer to an earlier dialog must not close this one.
   const close = () => setShown((current) => (current === shown ? null : current));
   return (

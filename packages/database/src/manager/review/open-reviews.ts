@@ -25,7 +25,7 @@ export class OpenReviewRepository extends Repository {
   /** A part of the list in the order of review: waiting requests by their deadline, then the others, newest first. */
   async queue(filter: QuarantineFilter, offset: number): Promise<{ rows: QuarantineBrief[]; total: number }> {
     const requests = this.client.quarantinedRequest;
-    const omit = { payload: true, detail: true, notes: true } as const;
+    const omit = { payload: true, detail: true } as const;
     const where = whereOf(filter);
     const [total, waiting, urgent] = await Promise.all([
       requests.count({ where }),
@@ -66,6 +66,15 @@ export class OpenReviewRepository extends Repository {
     });
     const moved = new Set(changed.map(({ requestId }) => requestId));
     return new Map(before.flatMap(({ requestId, state }) => (moved.has(requestId) ? [[requestId, state]] : [])));
+  }
+
+  /** Records the IDs under which rejected requests run. */
+  async linkRuns(runs: readonly { readonly requestId: string; readonly runsAs: string }[]): Promise<void> {
+    if (runs.length === 0) return;
+    await this.client.$executeRaw`
+      UPDATE "QuarantinedRequest" SET "rerunRequestId" = run."runsAs"
+        FROM jsonb_to_recordset(${JSON.stringify(runs)}::jsonb) AS run("requestId" text, "runsAs" text)
+       WHERE "QuarantinedRequest"."requestId" = run."requestId"`;
   }
 
   /** Who has a claim that has not expired. */

@@ -42,10 +42,11 @@ export class ReviewJobRepository extends Repository {
   }
 
   /** The latest run that a release of this request started. */
-  runOf(requestId: string): Promise<ReviewResult | null> {
+  runOf(requestId: string): Promise<(ReviewResult & { readonly job: ReviewJob }) | null> {
     return this.client.reviewResult.findFirst({
       where: { requestId, runsAs: { not: null } },
       orderBy: { job: { at: "desc" } },
+      include: { job: true },
     });
   }
 }

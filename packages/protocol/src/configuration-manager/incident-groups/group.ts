@@ -104,8 +104,9 @@ export const undecidedOf = ({ holds }: IncidentGroup): string[] =>
 
 export const requestsOf = (group: IncidentGroup): number => group.requests ?? undecidedOf(group).length;
 
-/** The number of its requests, or else of times that it happened. */
-export const incidentCount = (group: IncidentGroup): number => requestsOf(group) || (group.occurrences ?? 1);
+/** The number of its undecided requests; without any, of all its requests, or else of times that it happened. */
+export const incidentCount = (group: IncidentGroup): number =>
+  undecidedOf(group).length || requestsOf(group) || (group.occurrences ?? 1);
 
 export type NoticeStage = "opened" | "worse" | "over";
 

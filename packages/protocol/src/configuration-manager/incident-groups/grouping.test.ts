@@ -31,7 +31,7 @@ describe("an attack", () => {
         atSecond: 3.5,
         subject: "[warning] Quarantined: import-statement from mallory",
         text: expect.stringContaining(
-          'failed the check "conserves".\ne-1, e-2 and e-3 were replaced. mallory and 198.51.100.7 are blocked. Review the request',
+          'failed the check "conserves".\ne-1, e-2 and e-3 were replaced. mallory and 198.51.100.7 were blocked. Review the request',
         ),
       },
       {

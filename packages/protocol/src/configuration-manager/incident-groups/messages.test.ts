@@ -18,10 +18,13 @@ test("held requests are one message with their count, the first deadline and the
   ]);
 });
 
-test("the deadline and the link follow the decisions", () => {
+test("the title, the count, the deadline and the link follow the decisions", () => {
   const { open } = batch().at(10, decide("released", "2"), decide("released", "3")).grouping;
   expect(open.map(currentHeadline)).toMatchObject([
     { asks: expect.stringContaining("it is rejected on 4 Mar 2026"), path: `/quarantine/${"4".repeat(64)}` },
+  ]);
+  expect(open.map((group) => [currentHeadline(group).title, incidentCount(group)])).toEqual([
+    ['1 request held for review by the rule "large".', 1],
   ]);
 });
 

@@ -22,13 +22,13 @@ function listed(names: readonly string[]): string {
   return shown.length < 2 ? shown.join("") : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
 }
 
-const be = (names: readonly string[]): string => (names.length === 1 ? "is" : "are");
+const be = (names: readonly string[]): string => (names.length === 1 ? "was" : "were");
 
 /** What the system did, in one or two sentences. */
 export function didSentence({ headline, replaced, blocked }: IncidentGroup): string {
   return [
     headline.did,
-    replaced.length > 0 && `${listed(replaced)} ${replaced.length === 1 ? "was" : "were"} replaced.`,
+    replaced.length > 0 && `${listed(replaced)} ${be(replaced)} replaced.`,
     blocked.length > 0 && `${listed(blocked)} ${be(blocked)} blocked.`,
   ]
     .filter((part) => part)
@@ -47,8 +47,16 @@ function titlesOf(group: IncidentGroup): { title: string; summary: string } {
   const { title, summary = withoutStop(title), several, path } = group.headline;
   const requests = requestsOf(group);
   if (requests < 2 || !path.startsWith("/quarantine")) return { title, summary };
-  if (several) return { title: `${requests} ${several.title}.`, summary: `${requests} ${several.title}` };
-  const count = ` (first of ${requests} requests)`;
+  const undecided = undecidedOf(group).length;
+  if (several) {
+    const counted =
+      undecided === 1
+        ? `1 ${several.title.replace(/^requests/, "request")}`
+        : `${undecided || requests} ${several.title}`;
+    return { title: `${counted}.`, summary: counted };
+  }
+  const left = undecided > 0 && undecided < requests ? `, ${undecided} undecided` : "";
+  const count = ` (first of ${requests} requests${left})`;
   return { title: `${withoutStop(title)}${count}.`, summary: summary + count };
 }
 

@@ -7,7 +7,7 @@ import {
   isDecided,
   isServiceFault,
   type QuarantineState,
-  reviewStateTitles,
+  reviewTitle,
   stopText,
 } from "@redoubt/shared";
 import { convictionWords, DEADLINE_PASSED } from "../fact-outcome.ts";
@@ -76,9 +76,9 @@ const nothing = (): null => null;
 
 const SIGNALS: Signals = {
   "quarantine.added": quarantined,
-  "quarantine.changed": ({ requestId, to, by }) => {
+  "quarantine.changed": ({ requestId, to, by, runs }) => {
     const thread = requestThread(requestId);
-    const text = decisionText(to, plain(by));
+    const text = decisionText(to, plain(by), runs);
     return isDecided(to)
       ? { threads: [thread], text, ends: thread, end: text, quietMs: 0 }
       : { threads: [thread], text };
@@ -128,10 +128,10 @@ export function signalOf(event: FeedEvent): Signal | null {
   return read(event);
 }
 
-function decisionText(to: QuarantineState, by: string): string {
+function decisionText(to: QuarantineState, by: string, runs: boolean | undefined): string {
   if (to === "expired") return "not reviewed in time and rejected";
   if (to === "new") return `returned to review by ${by}`;
-  return `${to === "waiting-second" ? "release requested" : reviewStateTitles[to].toLowerCase()} by ${by}`;
+  return `${to === "waiting-second" ? "release requested" : reviewTitle(to, runs).toLowerCase()} by ${by}`;
 }
 
 const requestThread = (requestId: string): string => REQUEST_THREAD + requestId;

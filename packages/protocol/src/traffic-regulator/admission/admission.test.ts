@@ -236,7 +236,7 @@ describe("blocks and signatures", () => {
     expect(stage.status(copy)).toBe(403);
   });
 
-  test("release takes back blocks and signatures, but the old key keeps its rejection", () => {
+  test("release takes back blocks and signatures, and without a run the key keeps its rejection", () => {
     const stage = new Stage();
     const request = condemn(stage, "alice", "a");
     const release = { kind: "release" as const, requestId: request.requestId, rerun: false };

@@ -2,36 +2,23 @@
  * Screens a client's request, recognises it as a duplicate, or admits it to L3. The request is journalled before it is
  * dispatched.
  */
-import { DRILL_PRINCIPAL, isEndUser, REPAIR_OPERATION, type RequestId } from "@redoubt/shared";
-import { digestInput } from "../../digests.ts";
+import { DRILL_PRINCIPAL, isEndUser, REPAIR_OPERATION } from "@redoubt/shared";
 import { normaliseAddress } from "../addresses.ts";
-import {
-  answerWithheld,
-  type MalformedSignature,
-  noteAdmitted,
-  pauseOf,
-  sanctionNotice,
-} from "../attribution/index.ts";
+import { type MalformedSignature, noteAdmitted, pauseOf, sanctionNotice } from "../attribution/index.ts";
 import { append, respond } from "../context.ts";
 import type { Turn } from "../fairness/index.ts";
 import { isLaneFull, screenLearned } from "../learning/index.ts";
 import { findAccess } from "../leases/index.ts";
 import {
   admitsStep,
-  answerBelowQuorum,
-  heldResponse,
   holdTerms,
   isAdmitting,
-  isPastWindow,
   makePending,
   quarantineAtAdmission,
-  quarantineResponse,
   refuseBelowQuorum,
-  replyResponse,
-  schedule,
   startRequest,
 } from "../lifecycle/index.ts";
-import { earlierIdOf, note, noteById, type PendingRequest, plainIdOf, requestIdOf } from "../logs/index.ts";
+import { earlierIdOf, type PendingRequest } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest } from "../request-types.ts";
 import type { AdmittedRecord, Hold } from "../types.ts";
@@ -39,12 +26,11 @@ import { quarantineDrill } from "./drill.ts";
 import { screenExact } from "./exact-signatures.ts";
 import { refuseForLane, refuseLearned } from "./learned.ts";
 import { chargeRates, isSetAside, refuseOverRate, screenPending, takeTurn } from "./queuing.ts";
+import { answerRetry, answerReviewed, attach, type Identity, identify, isAnsweredBefore } from "./retries.ts";
 import { screenRules } from "./rules/screen-rules.ts";
 import { admittingVersion, type Client, isKeyReused, screenSender } from "./screening.ts";
 import type { AdmissionContext } from "./state.ts";
 
-/** Concurrent retries that may wait for the same request; more get 429 `too-many-requests`. @limit Rate limits */
-const EXCHANGES_MAX = 16;
 const TEXT_KEPT_MAX = 200;
 
 /** A request that has waited for its `turn` is screened again, because blocks and logs may have changed. */
@@ -63,38 +49,10 @@ export function admit(regulator: AdmissionContext, request: AdmitRequest, turn?:
   if (screened.kind === "refused") {
     const isBlocked = screened.refusal.counted === "blocked";
     const isAnswered = isBlocked
-      ? answerHeld(regulator, request)
+      ? answerReviewed(regulator, request)
       : isAnsweredBefore(regulator, request, screened.refusal);
     if (!isAnswered) refuse(regulator, request, screened.refusal);
   } else admitScreened(regulator, request, screened, turn);
-}
-
-/** Refusals that another version of the application might not give. */
-const BY_CONTRACT: ReadonlySet<string> = new Set(["input", "operation", "role"]);
-
-/**
- * Answers a retry of a request that an earlier version admitted, even if the current version would refuse it. A
- * deployment must not undo an admission.
- */
-function isAnsweredBefore(regulator: AdmissionContext, request: AdmitRequest, { counted, clientId }: Refusal): boolean {
-  const { exchange, key, inputProblem } = request;
-  if (clientId === undefined || key === undefined || inputProblem || !BY_CONTRACT.has(counted)) return false;
-  const identity = identify(regulator, request, clientId);
-  return identity !== undefined && answerKnown(regulator, exchange, identity.requestId);
-}
-
-interface Identity extends Pick<AdmittedRecord, "key" | "inputDigest" | "requestId"> {
-  readonly plainId: RequestId;
-}
-
-function identify(regulator: AdmissionContext, request: AdmitRequest, clientId: string): Identity | undefined {
-  const { hasher, makeKey } = regulator.dependencies;
-  const { operation, key = `made-${makeKey()}` } = request;
-  const inputDigest = digestInput(hasher, request.inputText);
-  const call = { clientId, key, operation, inputDigest };
-  const plainId = plainIdOf(regulator, call);
-  const requestId = request.key === undefined ? plainId : requestIdOf(regulator, call, plainId);
-  return requestId && { key, inputDigest, requestId, plainId };
 }
 
 function admitScreened(
@@ -105,7 +63,7 @@ function admitScreened(
 ): void {
   const { exchange } = request;
   const identity = identify(regulator, request, client.id);
-  if (identity && answerKnown(regulator, exchange, identity.requestId)) return;
+  if (identity && answerRetry(regulator, request, identity)) return;
   const turn = awaited ?? takeTurn(regulator, request, client.id, address);
   // Others may have used up a rate while this request was queued.
   if (!turn || (awaited && refuseOverRate(regulator, turn))) return;
@@ -226,62 +184,6 @@ const overQuota = ({ lifecycle: { quota }, step: { wall } }: AdmissionContext): 
   retryAfterSeconds: quota.retryAfterSeconds(wall),
 });
 
-/** Handles a request ID that is already in a log. Returns true if the request was answered or attached. */
-function answerKnown(regulator: AdmissionContext, exchange: string, requestId: RequestId): boolean {
-  const { logs, traffic } = regulator;
-  const verified = logs.verified(requestId);
-  if (verified && isPastWindow(regulator, verified.admittedAt)) {
-    traffic.count("rejected.key-expired");
-    respond(regulator, exchange, problemResponse("key-expired", { requestId }));
-    return true;
-  }
-  if (verified) {
-    traffic.count("replayed");
-    respond(regulator, exchange, replyResponse(verified, true));
-    noteReplay(regulator, requestId, verified.status);
-    return true;
-  }
-  const pending = logs.pending(requestId);
-  if (pending) {
-    if (pending.exchanges.length >= EXCHANGES_MAX) {
-      traffic.count("rejected.client-limit");
-      respond(regulator, exchange, problemResponse("too-many-requests", { requestId, retryAfterSeconds: 1 }));
-    } else {
-      attach(regulator, pending, exchange, true);
-      note(regulator, pending, { kind: "repeated" });
-      if (regulator.lifecycle.quorum.isMissing) answerBelowQuorum(regulator, pending);
-      else if (pending.withheldFor !== undefined) answerWithheld(regulator, pending);
-      else schedule(regulator, pending);
-    }
-    return true;
-  }
-  const malformed = logs.malformed(requestId);
-  if (!malformed) return false;
-  traffic.count(malformed.hold ? "held" : "rejected.known-malformed");
-  const answer = quarantineResponse(regulator, malformed);
-  respond(regulator, exchange, answer);
-  noteReplay(regulator, requestId, answer.status);
-  return true;
-}
-
-/** Traces a retry of a completed request, which gets the logged response. */
-function noteReplay(regulator: AdmissionContext, requestId: RequestId, status: number): void {
-  noteById(regulator, requestId, { kind: "repeated" });
-  noteById(regulator, requestId, { kind: "answered", status, exchanges: 1, repeated: 1, because: "logged" });
-}
-
-function attach(
-  regulator: AdmissionContext,
-  pending: PendingRequest,
-  exchange: string,
-  repeated: boolean,
-  arrivedAt = regulator.step.now,
-): void {
-  const expiresAt = arrivedAt + regulator.settings.clientDeadlineMs;
-  pending.exchanges.push({ exchange, repeated, expiresAt });
-  regulator.logs.exchanges.set(exchange, pending);
-}
-
 /** Puts a request known to be malformed straight into L1, rejected or held. Its sender is treated like the first. */
 function quarantineBySignature(
   regulator: AdmissionContext,
@@ -340,23 +242,6 @@ function logInvalid(
   } as const;
   append(regulator, record);
   regulator.logs.addInvalid(record);
-}
-
-/**
- * Repeats the earlier response to a blocked client that retries a held request, and returns true if it did. Holding a
- * request blocks its sender, who could otherwise never learn that it is held.
- */
-export function answerHeld(regulator: AdmissionContext, request: AdmitRequest): boolean {
-  const { logs } = regulator;
-  const { exchange, key, inputProblem } = request;
-  const client = regulator.admission.clients.find(request);
-  if (!client || key === undefined || inputProblem || !logs.held.isOwner(client.id)) return false;
-  const identity = identify(regulator, request, client.id);
-  const entry = identity && logs.held.get(identity.requestId);
-  if (!entry) return false;
-  regulator.traffic.count("held");
-  respond(regulator, exchange, heldResponse(entry));
-  return true;
 }
 
 /** The hold terms for a request that matches a signature at admission. */

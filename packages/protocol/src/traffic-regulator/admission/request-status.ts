@@ -34,9 +34,13 @@ function findAnswer(regulator: AdmissionContext, question: LookUp): ProblemName 
   if (!isAdmitting(regulator)) return "not-ready";
   // Anonymous callers behind one address cannot be told apart, so none of them owns a request.
   const client = question.endUser?.id === null ? undefined : regulator.admission.clients.find(question);
-  // Holding a request blocks its sender, who may still ask about it, and about nothing else.
+  // Holding a request blocks its sender, who may still ask about it.
   const held = client && isRequestId(question.requestId) ? regulator.logs.held.get(question.requestId) : undefined;
   if (held && held.clientId === client?.id) return { bodyText: JSON.stringify(heldView(held)) };
+  // So may the sender of a request that a reviewer has run, who would take the block for its rejection.
+  const run = client && isRequestId(question.requestId) ? regulator.logs.laterRuns.of(question.requestId) : undefined;
+  if (run && run.clientId === client?.id)
+    return describeTo(regulator, run.clientId, run.requestId) ?? "unknown-request";
   if (quarantine.isAddressBlocked(normaliseAddress(question.address), wall)) return "rejected";
   if (!client) return "unauthenticated";
   if (quarantine.isPrincipalBlocked(client.id, wall)) return "rejected";
@@ -49,18 +53,24 @@ function describeTo(
   clientId: string,
   requestId: RequestId,
 ): { readonly bodyText: string } | undefined {
-  const verified = logs.verified(requestId);
+  const latest = logs.laterRuns.latest(requestId);
+  const view = (operation: string, state: string) => ({
+    requestId,
+    operation,
+    state,
+    ...(latest !== requestId && { runId: latest }),
+  });
+  const verified = logs.verified(latest);
   if (verified?.clientId === clientId) {
     const { status, bodyText, operation } = verified;
     const body = bodyText === "" ? "null" : bodyText;
-    const head = JSON.stringify({ requestId, operation, state: "verified", status }).slice(0, -1);
+    const head = JSON.stringify({ ...view(operation, "verified"), status }).slice(0, -1);
     return { bodyText: `${head},"body":${body}}` };
   }
-  const pending = logs.pending(requestId);
+  const pending = logs.pending(latest);
   if (pending?.record.clientId === clientId)
-    return { bodyText: JSON.stringify({ requestId, operation: pending.record.operation, state: "pending" }) };
-  const malformed = logs.malformed(requestId);
-  if (malformed?.clientId === clientId)
-    return { bodyText: JSON.stringify({ requestId, operation: malformed.operation, state: "rejected" }) };
+    return { bodyText: JSON.stringify(view(pending.record.operation, "pending")) };
+  const malformed = logs.malformed(latest);
+  if (malformed?.clientId === clientId) return { bodyText: JSON.stringify(view(malformed.operation, "rejected")) };
   return undefined;
 }

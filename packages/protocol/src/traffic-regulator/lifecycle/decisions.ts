@@ -23,7 +23,7 @@ import { advance, finishFetching } from "./advance.ts";
 import { settleChange } from "./completion.ts";
 import { dispatchWaiting } from "./dispatch.ts";
 import { startGenesis } from "./genesis.ts";
-import { readmit } from "./intake.ts";
+import { recoverRun } from "./intake.ts";
 import { askOutcome } from "./master-queries.ts";
 import { closedByMasters, expire, isBeforeHorizon, resolveAborted } from "./outcomes.ts";
 import { applyVerified } from "./release/answers.ts";
@@ -261,11 +261,9 @@ function onVerified(regulator: LifecycleContext, decision: VerifiedDecision): vo
       lifecycle.reads.points.verified(regulator.leases.placement.domainOf(cluster), digest);
   }
   for (const { change, replyDigest } of verifiedRequests(decision)) {
-    const held = logs.held.get(change.requestId);
-    const request = held ? readmit(regulator, held) : logs.pending(change.requestId);
+    const request = logs.pending(change.requestId) ?? recoverRun(regulator, change.requestId);
     noteById(regulator, change.requestId, { kind: "decided", decision: "verified", attempt: change.attempt });
     if (request) applyVerified(regulator, request, { kind: "verified", change, replyDigest });
-    else if (logs.which(change.requestId) === undefined) logs.seen.add(change.requestId);
   }
   const { byDigest } = lifecycle.survivors;
   const survivor = byDigest.get(digest);

@@ -1,12 +1,21 @@
 /**
- * Creates requests and adds them to L3: admitted client requests, the regulator's internal requests, and held requests
- * that are readmitted under the same ID. `recovery.ts` also creates its requests here, but adds them to L3 itself.
+ * Creates requests and adds them to L3: admitted client requests, the regulator's internal requests, and the held
+ * and rejected ones that a reviewer runs. `recovery.ts` also creates its requests here, but adds them to L3 itself.
  */
 
-import { applicationOf } from "../attribution/index.ts";
+import type { RequestId } from "@redoubt/shared";
+import { applicationOf, review } from "../attribution/index.ts";
 import { append, type BaseContext } from "../context.ts";
 import { type Access, findAccess } from "../leases/index.ts";
-import { type HeldEntry, note, type PendingRequest, RequestTrace } from "../logs/index.ts";
+import {
+  earlierIdOf,
+  type HeldEntry,
+  note,
+  type PendingRequest,
+  type RequestIdentity,
+  RequestTrace,
+  requestIdOf,
+} from "../logs/index.ts";
 import type { AdmittedRecord } from "../types.ts";
 import { enterWaiting } from "./dispatch.ts";
 import { askOutcome } from "./master-queries.ts";
@@ -21,7 +30,8 @@ export const isPastWindow = (
 
 /** Journals a new request, which is either `checking` or `waiting`, adds it to L3 and starts processing it. */
 export function startRequest(regulator: LifecycleContext, pending: PendingRequest): void {
-  append(regulator, pending.record);
+  // The sender of a rerun does not retry it, so nothing would bring it back after a power cut.
+  append(regulator, pending.record, pending.internal === "rerun" ? "synced" : "written");
   regulator.logs.admit(pending);
   // A released request was counted when it first arrived.
   if (!pending.internal && !pending.record.released)
@@ -135,4 +145,52 @@ export function readmit(regulator: LifecycleContext, entry: HeldEntry): PendingR
   if (attempts > 0) append(regulator, { kind: "attempt", requestId, attempt: attempts });
   regulator.traffic.count("released-from-quarantine");
   return pending;
+}
+
+/**
+ * Adds the run of a rejected request to L3; undefined if the current version cannot run it. Its ID derives from the request's,
+ * so it takes effect at most once, however often it is started.
+ */
+export function startRerun(
+  regulator: LifecycleContext,
+  { requestId, clientId, key, operation, inputDigest }: RequestIdentity,
+  { address, inputText }: Pick<AdmittedRecord, "address" | "inputText">,
+): PendingRequest | undefined {
+  const { application, dependencies, logs, step } = regulator;
+  const access = findAccess(application, operation, inputText, clientId);
+  if ("problem" in access) return undefined;
+  const record: AdmittedRecord = {
+    kind: "admitted",
+    requestId,
+    clientId,
+    key,
+    address,
+    operation,
+    applicationVersion: application.version,
+    inputText,
+    inputDigest,
+    admittedAt: Math.trunc(step.wall),
+    seed: dependencies.makeKey() as AdmittedRecord["seed"],
+  };
+  const pending = makePending(regulator, record, access, "rerun");
+  pending.state = logs.seen.mayHave(requestId) || earlierIdOf(regulator, record) ? "checking" : "waiting";
+  startRequest(regulator, pending);
+  return pending;
+}
+
+/** Readmits a request that the masters have verified and that is not in L3, if a reviewer had run it. A failover may lose that record. */
+export function recoverRun(regulator: LifecycleContext, requestId: RequestId): PendingRequest | undefined {
+  const { logs } = regulator;
+  const held = logs.held.get(requestId);
+  if (held) return readmit(regulator, held);
+  if (logs.which(requestId) !== undefined) return undefined;
+  logs.seen.add(requestId);
+  const origin = logs.laterRuns.originOf(requestId, (rejected) => {
+    const entry = logs.malformed(rejected);
+    return entry && requestIdOf(regulator, { ...entry, key: logs.laterRuns.keyOfRun(entry) });
+  });
+  const entry = origin && logs.laterRuns.latest(origin) === origin ? logs.malformed(origin) : undefined;
+  if (!entry) return undefined;
+  review(regulator, entry.requestId, "released", "recovered/", requestId);
+  return startRerun(regulator, logs.laterRuns.identityOfRun(entry, requestId), entry);
 }

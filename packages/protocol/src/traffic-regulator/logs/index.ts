@@ -9,6 +9,7 @@
  */
 
 export type { HeldEntry, MalformedEntry } from "./held-requests.ts";
+export { type LaterRun, RERUN_KEY_PREFIX, type RequestIdentity } from "./later-runs.ts";
 export type {
   AcceptanceVote,
   ApplicationFault,
@@ -24,6 +25,7 @@ export type {
 } from "./request.ts";
 export { earlierIdOf, keyedIdOf, plainIdOf, requestIdOf } from "./request-ids.ts";
 export { RequestLogs } from "./request-logs.ts";
+export { nameOfSent } from "./resends.ts";
 export { generationAt } from "./seed-generation.ts";
 export { countFailure, note, noteAnswered, noteById, reportEvent } from "./state.ts";
 export { RequestTrace } from "./traces.ts";

@@ -5,13 +5,16 @@
  */
 import { assert, type ByteReader, type ByteWriter, type RequestId } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
+import { computeRequestId } from "../../digests.ts";
 import type { InvalidRequestRecord, LogName, QuarantinedRecord, VerifiedRecord } from "../types.ts";
 import { ConflictCounts } from "./conflict-counts.ts";
 import { EventOutbox } from "./event-outbox.ts";
 import { type HeldEntry, HeldRequests, type MalformedEntry } from "./held-requests.ts";
 import { KeyIndex } from "./key-index.ts";
+import { LaterRuns } from "./later-runs.ts";
 import { ReplyCache } from "./reply-cache.ts";
 import type { PendingRequest } from "./request.ts";
+import { Resends } from "./resends.ts";
 import { FIRST_GENERATION } from "./seed-generation.ts";
 import { SeenFilter } from "./seen-filter.ts";
 import { Traces } from "./traces.ts";
@@ -36,6 +39,8 @@ export class RequestLogs {
   readonly inputs = new VerifiedInputs();
   /** The part of L1 that awaits review. */
   readonly held = new HeldRequests();
+  readonly laterRuns: LaterRuns;
+  readonly resends = new Resends();
   /** Calls of {@link eraseBefore} since the start. */
   erasures = 0;
   seeds = FIRST_GENERATION;
@@ -51,6 +56,7 @@ export class RequestLogs {
 
   constructor(hasher: Hasher, verifiedMax: number, windowMs: number) {
     this.evictedKeys = new KeyIndex(hasher, windowMs);
+    this.laterRuns = new LaterRuns(hasher);
     this.#verified = new ReplyCache(hasher, verifiedMax);
   }
 
@@ -91,6 +97,7 @@ export class RequestLogs {
     const { requestId, clientId, key } = request.record;
     assert(this.which(requestId) === undefined, "a request id is in one log only");
     this.#pending.set(requestId, request);
+    if (request.internal || request.record.released) this.laterRuns.admitted(request.record);
     this.#pendingOfClient.set(clientId, this.pendingOf(clientId) + 1);
     this.#keys.set(nameOfKey(clientId, key), requestId);
   }
@@ -103,6 +110,7 @@ export class RequestLogs {
     const entry = { requestId, clientId, key, operation, status, bodyText, admittedAt, at };
     this.#verified.add(pending.readOnly ? { ...entry, readOnly: true } : entry);
     this.inputs.add(pending.record);
+    this.resends.verified(pending.record, record);
     this.#freeKey(clientId, key, requestId);
     this.#trimVerified();
   }
@@ -111,6 +119,7 @@ export class RequestLogs {
   withdraw(requestId: RequestId): void {
     const { clientId, key } = this.#leave(requestId).record;
     this.#forgetKey(clientId, key, requestId);
+    this.laterRuns.withdrawn(key);
   }
 
   /** Evicts up to `countMax` replies of requests admitted before this time. Their IDs stay in the seen filter. */
@@ -137,6 +146,7 @@ export class RequestLogs {
     if (this.#pending.has(record.requestId)) this.#leave(record.requestId);
     assert(this.which(record.requestId) === undefined, "a request id is in one log only");
     this.#keys.set(nameOfKey(record.clientId, record.key), record.requestId);
+    this.resends.watch(record);
     const { hold } = record;
     if (hold) this.held.add({ ...record, review: "new", hold, isEnding: false });
     else this.#addMalformed({ ...record, review: "new" });
@@ -144,7 +154,8 @@ export class RequestLogs {
 
   /** Removes a released request from L1, so that it can be readmitted. */
   release(requestId: RequestId): void {
-    this.held.remove(requestId);
+    const entry = this.held.remove(requestId);
+    if (entry) this.resends.unwatch(entry);
   }
 
   /** Turns a held request into a final rejection, because the masters have closed its ID. */
@@ -157,6 +168,7 @@ export class RequestLogs {
 
   #addMalformed(entry: MalformedEntry): void {
     this.#malformed.set(entry.requestId, entry);
+    this.laterRuns.addRejected(entry);
     this.#malformedBytes += entry.inputText.length;
     while (this.#malformed.size > MALFORMED_MAX || this.#malformedBytes > MALFORMED_BYTES_MAX) this.#evictMalformed();
   }
@@ -204,6 +216,8 @@ export class RequestLogs {
   #evictMalformed(oldest = this.#malformed.values().next().value): void {
     if (!oldest) return;
     this.#malformed.delete(oldest.requestId);
+    this.laterRuns.removeRejected(oldest);
+    this.resends.unwatch(oldest);
     this.#malformedBytes -= oldest.inputText.length;
     this.#forgetKey(oldest.clientId, oldest.key, oldest.requestId);
     this.evictedKeys.add(oldest, oldest.at);
@@ -236,14 +250,26 @@ export class RequestLogs {
   /** Restores an entry from a checkpoint. Call oldest first. */
   restoreHeld(entry: HeldEntry): void {
     this.held.add(entry);
+    this.resends.watch(entry);
     this.#keys.set(nameOfKey(entry.clientId, entry.key), entry.requestId);
   }
 
   /** Restores an entry from a checkpoint. Call oldest first. */
   restoreMalformed(entry: MalformedEntry): void {
-    this.#malformed.set(entry.requestId, entry);
     this.#keys.set(nameOfKey(entry.clientId, entry.key), entry.requestId);
-    this.#malformedBytes += entry.inputText.length;
+    this.resends.watch(entry);
+    this.#addMalformed(entry);
+  }
+
+  /** For a checkpoint of data format 17 or earlier, which has the runs but not their links. */
+  linkEarlierRuns(hasher: Hasher): void {
+    for (const entry of this.#malformed.values()) {
+      const { clientId, operation, inputDigest } = entry;
+      const key = this.laterRuns.keyOfRun(entry);
+      const run = { clientId, key, requestId: computeRequestId(hasher, clientId, key, operation, inputDigest) };
+      if (this.which(run.requestId) !== undefined || this.evictedKeys.useOf(run) === "same-request")
+        this.laterRuns.add({ requestId: entry.requestId, clientId, runsAs: run.requestId });
+    }
   }
 
   exportInvalid(): { readonly count: number; readonly entries: readonly InvalidRequestRecord[] } {

@@ -4,6 +4,7 @@
  * "bet" is wrong for every other balance. The ordinary checkers apply: at most one effect, one answer, rejection only
  * after closing, and no execution without a release.
  */
+import { type FaultPlan, planTakeovers } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";
 import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
@@ -13,7 +14,7 @@ const ATTACKERS = 2;
 const BETTERS = 2;
 const BETS = 6;
 
-export function held(plan: WorldPlan): WorldPlan {
+export function held(plan: WorldPlan): WorldPlan & { readonly faults: FaultPlan } {
   const random = seededRandom(plan.seed).fork("held");
   const honest = namedClients("honest", 3, 20);
   const attackers = namedClients("attacker", ATTACKERS, 1, ["plunder"]);
@@ -46,5 +47,21 @@ export function held(plan: WorldPlan): WorldPlan {
     behavioursOf: () => [],
     faultyReplicas: new Set(),
     accomplices: new Set(),
+  };
+}
+
+/**
+ * Nothing is held. Administrators run every rejected bet, while the regulator crashes or is replaced. Its client retries
+ * under the old key, and never finishes unless it learns of the run. A run that it did not hear of violates I2.
+ */
+export function reruns(usual: WorldPlan): WorldPlan {
+  const { shape, clients, faults, ...plan } = held(usual);
+  const { holdMs: _, ...rejecting } = shape;
+  const takeovers = planTakeovers(seededRandom(plan.seed).fork("reruns"));
+  return {
+    ...plan,
+    shape: { ...rejecting, regulators: 2 },
+    clients: clients.map((client) => (client.name.startsWith("better") ? { ...client, awaitsRuns: true } : client)),
+    faults: { ...faults, events: takeovers.length > 0 ? takeovers : faults.events },
   };
 }

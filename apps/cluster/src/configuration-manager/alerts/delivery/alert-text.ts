@@ -9,7 +9,7 @@ import {
   messageOf,
   subjectLine,
 } from "@redoubt/protocol";
-import { type FeedEvent, formatDuration, pageOfEvent, withReadableTimes, reviewStateTitles } from "@redoubt/shared";
+import { type FeedEvent, formatDuration, pageOfEvent, withReadableTimes, reviewTitle } from "@redoubt/shared";
 import type { AlertContent } from "./alert-deliverer.ts";
 
 export interface AlertText {
@@ -42,7 +42,7 @@ function headline(event: FeedEvent): string {
     case "quarantine.added":
       return `Request ${event.heldUntil ? "held for review" : "quarantined"}: ${event.title} from ${event.client} at ${event.host} ${checkFailure(event)}`;
     case "quarantine.changed":
-      return `Quarantined request is ${reviewStateTitles[event.to].toLowerCase()}${event.to === "expired" ? "" : ` (${event.by})`}`;
+      return `Quarantined request is ${reviewTitle(event.to, event.runs).toLowerCase()}${event.to === "expired" ? "" : ` (${event.by})`}`;
     case "host.blocked":
       return event.client === null || event.client === event.host
         ? `${event.host} is blocked`

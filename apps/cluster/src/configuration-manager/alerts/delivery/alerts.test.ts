@@ -192,7 +192,7 @@ test("a message waits for an earlier event that a slow database is still writing
   await waitUntil(() => Date.now() > dueAtMs && reads.mock.settledResults.at(-1)?.type === "fulfilled", "the due time");
   finish();
   await waitUntil(() => receivedFor(subscriptionId).length === 2, "the alert");
-  expect(receivedFor(subscriptionId)[1]?.text).toContain("wendy and 198.51.100.9 are blocked");
+  expect(receivedFor(subscriptionId)[1]?.text).toContain("wendy and 198.51.100.9 were blocked");
   await alerts.remove(subscriptionId);
 });
 

@@ -1,5 +1,5 @@
 /** Describes an entry of the regulator's logs. */
-import { isCancellationCause, requestSummary, stopText } from "@redoubt/shared";
+import { isCancellationCause, type QuarantineState, reviewStateTitles, stopText } from "@redoubt/shared";
 import { type Entry, text } from "./request-records.ts";
 import type { LogEntry } from "./types.ts";
 
@@ -27,7 +27,9 @@ function summaryOfEntry(log: string, entry: Entry): string {
     return entry.withheldFor ? `Withheld: it ${stopText({ reason: "", check: String(entry.withheldFor) })}` : "Pending";
   if (entry.kind === "unqualified") return `Refused at admission: ${text(entry.problem) ?? "invalid"}`;
   const [reason, check] = [text(entry.reason) ?? "", text(entry.check) ?? "unknown"];
-  return requestSummary({ reason, check, state: text(entry.review) ?? "new", held: entry.hold !== undefined });
+  const state = (text(entry.review) ?? "new") as QuarantineState;
+  const waiting = entry.hold === undefined ? "Quarantined" : "Held for review";
+  return `${state === "new" ? waiting : reviewStateTitles[state]}: it ${stopText({ reason, check })}`;
 }
 
 export function outcomeOf(log: string, entry: Readonly<Record<string, unknown>>): string {

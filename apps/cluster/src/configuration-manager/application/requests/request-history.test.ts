@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import type { StoredRequestStep } from "../../links/state-link.ts";
 import { faultOf, type IncidentOfRequest } from "./request-fault.ts";
 import { unknownOf, withSlots } from "./request-history.ts";
-import { answersOf, attemptsOf, hopsOf, testsOf } from "./request-hops.ts";
-import type { RequestAttribution } from "./types.ts";
+import { answersOf, attemptsOf, hopsOf, testsKnown, testsOf } from "./request-hops.ts";
+import type { RequestAttribution, RequestVersion } from "./types.ts";
 
 const PASS: Verdict = { kind: "pass" };
 const FAIL: Verdict = { kind: "fail", check: "conserves", detail: "5 more than before" };
@@ -232,4 +232,11 @@ describe("missing information is reported", () => {
   ])("%s", (_what, change, sentence) => {
     expect(unknownOf({ ...known, ...change }).join(" ")).toMatch(sentence);
   });
+});
+
+test("without a trace, the testers whose passes the masters counted have passed", () => {
+  const verified = { attempt: 2, testers: members.slice(0, 2) } as RequestVersion;
+  expect(testsKnown([verified], [])).toMatchObject(
+    members.slice(0, 2).map((server) => ({ attempt: 2, server, verdict: "passed" })),
+  );
 });

@@ -5,14 +5,7 @@
  */
 import type { ContractJson } from "@redoubt/application";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
-import {
-  type LogFilter,
-  matchesLogFilter,
-  type RequestId,
-  type RequestTraceSeen,
-  requestSummary,
-  stopText,
-} from "@redoubt/shared";
+import { type LogFilter, matchesLogFilter, type RequestId, type RequestTraceSeen, stopText } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import type { TrafficView } from "../../overview/health/traffic.ts";
 import type { HistorySearch } from "../history/search.ts";
@@ -20,12 +13,13 @@ import { summaryOf } from "../history/summary.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { RegulatorLink } from "../../links/regulator-link.ts";
 import type { StoredRequestStep } from "../../links/state-link.ts";
+import { summaryOf as reviewSummaryOf } from "../../quarantine/review/evidence/standing.ts";
 import type { Retention } from "../../cluster/retention/retention.ts";
 import { droppedNote } from "../state-explorer/horizon.ts";
 import { cancelRequest } from "./cancel-request.ts";
 import { outcomeOf, toLogEntry } from "./log-entry.ts";
 import { faultOf, runsOf } from "./request-fault.ts";
-import { answersOf, attemptOf, attemptsOf, hopsOf, testsOf } from "./request-hops.ts";
+import { answersOf, attemptOf, attemptsOf, hopsOf, testsKnown, testsOf } from "./request-hops.ts";
 import { type Entry, recordsOf, text, traceOf } from "./request-records.ts";
 import { objectsWritten, storedVersions, verifiedVersions } from "./request-versions.ts";
 import type {
@@ -90,6 +84,8 @@ export class Requests {
       verified,
       objectsWritten(this.#parts.contract, verified, operation, inputText),
     );
+    // A trace that began after a restart, or with the retry of a finished request, lacks the attempts.
+    const traced = trace && attemptsOf(trace).length > 0 ? trace : undefined;
     const names = { regulator: regulator.name, client: shown.client ?? "the client" };
     const receivedAt = recorded.quarantined?.at ?? receivedAtOf(entry, trace, steps) ?? shown.at;
     return {
@@ -104,9 +100,9 @@ export class Requests {
       outcome: found.entry ? outcomeOf(log, entry) : "decided by the masters",
       summary: review?.summary ?? shown.summary,
       replyStatus: review?.replyStatus ?? shown.replyStatus,
-      attempts: trace ? attemptsOf(trace) : attemptsKnown(entry, verified, receivedAt, recorded.attributions),
+      attempts: traced ? attemptsOf(traced) : attemptsKnown(entry, verified, receivedAt, recorded.attributions),
       hops: withSlots(trace ? hopsOf(trace, names) : hopsKnown(log, entry, receivedAt, names), steps ?? []),
-      tests: trace ? testsOf(trace) : [],
+      tests: traced ? testsOf(traced) : testsKnown(verified, recorded.attributions),
       versions: stored.versions,
       attributions: [...recorded.attributions],
       fault: faultOf({
@@ -118,6 +114,7 @@ export class Requests {
       }),
       answers: trace ? answersOf(trace) : [],
       quarantine: recorded.quarantined ? recorded.quarantined.shown : null,
+      runs: [...recorded.runs],
       verdict: verdictOf(log, entry, steps ?? []),
       trace: trace ?? null,
       unknown: unknownOf({
@@ -196,7 +193,7 @@ export class Requests {
   async #withReviews(entries: LogEntry[]): Promise<LogEntry[]> {
     const requestIds = entries.flatMap(({ requestId }) => requestId ?? []);
     const rows = await this.#parts.database.answering((store) => store.quarantine.getAll(requestIds)).catch(() => []);
-    const summaries = new Map(rows.map((row) => [row.requestId, requestSummary(row)]));
+    const summaries = new Map(rows.map((row) => [row.requestId, reviewSummaryOf(row)]));
     return entries.map((entry) => ({ ...entry, summary: summaries.get(entry.requestId ?? "") ?? entry.summary }));
   }
 }

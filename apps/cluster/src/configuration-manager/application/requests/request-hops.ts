@@ -3,7 +3,16 @@
  * omitted here; request-history.ts reports what is unknown.
  */
 import { type AttributionRun, checkTitle, type RequestHop, type RequestTraceSeen, type Verdict } from "@redoubt/shared";
-import type { HopTone, RequestAnswer, RequestAttempt, DescribedHop, RequestTest } from "./types.ts";
+import { runsOf } from "./request-fault.ts";
+import type {
+  DescribedHop,
+  HopTone,
+  RequestAnswer,
+  RequestAttempt,
+  RequestAttribution,
+  RequestTest,
+  RequestVersion,
+} from "./types.ts";
 
 export interface HopNames {
   readonly regulator: string;
@@ -288,6 +297,34 @@ export function testsOf(trace: RequestTraceSeen): RequestTest[] {
       },
     ];
   });
+}
+
+/** Without a trace: the verdicts in attributions, and the passes that the masters counted. */
+export function testsKnown(
+  [verified]: readonly RequestVersion[],
+  attributions: readonly RequestAttribution[],
+): RequestTest[] {
+  const unknown = { check: null, detail: null, ms: null };
+  const noted = runsOf(attributions).flatMap(({ attempt, kind, members, acceptance }) =>
+    [...members, ...acceptance].flatMap(({ server, verdict }): RequestTest[] =>
+      verdict === null
+        ? []
+        : [
+            {
+              ...unknown,
+              attempt,
+              kind: kind === "shadow-run" ? "shadow run" : "attempt",
+              server,
+              verdict: VERDICTS[verdict as Verdict["kind"]],
+            },
+          ],
+    ),
+  );
+  const attempt = verified?.attempt ?? 1;
+  const counted = (verified?.testers ?? [])
+    .filter((server) => !noted.some((test) => test.attempt === attempt && test.server === server))
+    .map((server): RequestTest => ({ ...unknown, attempt, kind: "attempt", server, verdict: "passed" }));
+  return [...noted, ...counted];
 }
 
 export function answersOf(trace: RequestTraceSeen): RequestAnswer[] {

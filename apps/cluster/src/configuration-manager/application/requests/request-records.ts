@@ -4,15 +4,16 @@
  */
 import type { ManagerStore, QuarantineRow } from "@redoubt/database";
 import { quarantineReasonOf } from "@redoubt/protocol";
-import {
-  type Finding,
-  type QuarantineState,
-  type RequestId,
-  type RequestTraceSeen,
-  requestSummary,
-} from "@redoubt/shared";
+import type { Finding, RequestId, RequestTraceSeen } from "@redoubt/shared";
 import { conclusionOf, evidenceOf } from "../../quarantine/review/finding.ts";
-import { receivedAtOf, replyStatusOf, verdictSentence, whoOf } from "../../quarantine/review/quarantine-item.ts";
+import {
+  laterRunOf,
+  receivedAtOf,
+  replyStatusOf,
+  verdictSentence,
+  whoOf,
+} from "../../quarantine/review/quarantine-item.ts";
+import { stateOf, stateTitleOf, summaryOf } from "../../quarantine/review/evidence/standing.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
 import type { IncidentOfRequest } from "./request-fault.ts";
 import type { RequestAttribution, RequestHistory } from "./types.ts";
@@ -41,6 +42,7 @@ export interface Recorded {
         readonly shown: NonNullable<RequestHistory["quarantine"]>;
       }
     | undefined;
+  readonly runs: Readonly<RequestHistory["runs"]>;
   readonly trace: RequestTraceSeen | undefined;
   readonly attributions: readonly RequestAttribution[];
   readonly incidents: readonly IncidentOfRequest[];
@@ -50,15 +52,23 @@ export interface Recorded {
   readonly isUnavailable: boolean;
 }
 
-const NOTHING = { quarantined: undefined, trace: undefined, attributions: [], incidents: [], isEmpty: true } as const;
+const NOTHING = {
+  quarantined: undefined,
+  runs: [],
+  trace: undefined,
+  attributions: [],
+  incidents: [],
+  isEmpty: true,
+} as const;
 
 export async function recordsOf(database: ManagerDatabase, requestId: RequestId): Promise<Recorded> {
   const found = await database.answering((store) => read(store, requestId)).catch(() => undefined);
   if (!found) return { ...NOTHING, isUnavailable: true };
-  const { row, attributions, incidents } = found;
+  const { row, runs, attributions, incidents } = found;
   const { evidence = {} } = (row?.detail ?? {}) as { evidence?: Entry };
   return {
     quarantined: row ? quarantinedOf(row) : undefined,
+    runs,
     trace: traceOf(evidence),
     // The rows were written from the regulator's events, which have this shape.
     attributions: attributions.map((each) => ({ ...each, at: each.at.toISOString() })) as RequestAttribution[],
@@ -72,25 +82,31 @@ export async function recordsOf(database: ManagerDatabase, requestId: RequestId)
         closedAt: closedAt?.toISOString() ?? null,
         lines: Array.isArray(timeline) ? timeline.flatMap((line) => text((line as Entry | null)?.text) ?? []) : [],
       })),
-    isEmpty: !row && attributions.length === 0,
+    isEmpty: !row && runs.length === 0 && attributions.length === 0,
     isUnavailable: false,
   };
 }
 
 async function read(store: ManagerStore, requestId: RequestId) {
-  const [row, attributions, incidents] = await Promise.all([
+  const [row, origin, attributions, incidents] = await Promise.all([
     store.quarantine.get(requestId),
+    store.quarantine.originOf(requestId),
     store.attributions.of(requestId),
     store.incidents.list({ limit: INCIDENTS_SEARCHED, openOnly: false }),
   ]);
-  return { row, attributions, incidents };
+  const runs: RequestHistory["runs"] = [];
+  for (const reviewed of [origin, row]) {
+    const run = reviewed && (await laterRunOf(store, reviewed));
+    if (run) runs.push({ ...run, requestId: reviewed.requestId });
+  }
+  return { row, runs, attributions, incidents };
 }
 
 function quarantinedOf(row: QuarantineRow): NonNullable<Recorded["quarantined"]> {
   const evidence = evidenceOf(row);
   const { check, detail, executionServer } = evidence;
   const { finding, title } = conclusionOf(row);
-  const { decidedBy, decidedAt, decisionReason } = whoOf(row);
+  const { decidedBy, decidedAt, decisionReason, returned } = whoOf(row);
   return {
     operation: row.operation,
     client: row.client,
@@ -98,7 +114,7 @@ function quarantinedOf(row: QuarantineRow): NonNullable<Recorded["quarantined"]>
     at: receivedAtOf(row),
     finding,
     conclusion: `${title} ${verdictSentence(row, evidence)}`,
-    summary: requestSummary({ ...row, check }),
+    summary: summaryOf({ ...row, check }),
     replyStatus: replyStatusOf(row, null),
     hasRun: row.held && row.state === "released",
     reason: row.reason,
@@ -106,7 +122,9 @@ function quarantinedOf(row: QuarantineRow): NonNullable<Recorded["quarantined"]>
     detail,
     executionServer,
     shown: {
-      state: row.state as QuarantineState,
+      state: stateOf(row),
+      stateTitle: stateTitleOf(row),
+      returned,
       reason: quarantineReasonOf(row.reason),
       check,
       decidedBy,

@@ -6,6 +6,7 @@ import type {
   QuarantineState,
   RequestTraceSeen,
 } from "@redoubt/shared";
+import type { LaterRun, ReviewReturn } from "../../quarantine/review/types.ts";
 import type { VersionSummary } from "../state-explorer/types.ts";
 
 export type HopTone = "plain" | "good" | "warn" | "bad";
@@ -52,7 +53,8 @@ export interface RequestTest {
   verdict: "passed" | "failed" | "could not run";
   check: string | null;
   detail: string | null;
-  ms: number;
+  /** Null if the regulator no longer has the trace. */
+  ms: number | null;
 }
 
 export interface RequestVersion extends VersionSummary {
@@ -123,12 +125,16 @@ export interface RequestHistory {
   answers: RequestAnswer[];
   quarantine: {
     state: QuarantineState;
+    stateTitle: string;
+    returned: ReviewReturn | null;
     reason: QuarantineReason;
     check: string;
     decidedBy: string | null;
     decidedAt: string | null;
     decisionReason: string | null;
   } | null;
+  /** A reviewer has run `requestId` as `runsAs`. This request is one of the two, or both if it was held. */
+  runs: (LaterRun & { requestId: string })[];
   verdict: string | null;
   /** The regulator's record of the hops; null once it has been dropped. */
   trace: RequestTraceSeen | null;

@@ -18,7 +18,7 @@ export interface IncidentGroup {
   title: string;
   /** The cause or the figures, if the title leaves them out. */
   detail: string | null;
-  /** Of its requests, or else of times that it happened. */
+  /** Of its undecided requests; without any, of all its requests, or else of times that it happened. */
   count: number;
   /** What the system did about it. */
   did: string;

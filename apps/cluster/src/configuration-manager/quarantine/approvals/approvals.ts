@@ -43,9 +43,10 @@ export class Approvals {
 
   async shownTo(actor: Actor): Promise<Approval[]> {
     const { quarantine } = this.#parts;
-    return (await this.all()).map((each) =>
-      each.kind === "repair" ? each : { ...each, requests: each.requests.map((one) => quarantine.shownTo(actor, one)) },
+    const shown = (await this.all()).map(async (each) =>
+      each.kind === "repair" ? each : { ...each, requests: await quarantine.shownTo(actor, each.requests) },
     );
+    return Promise.all(shown);
   }
 
   async answer(outcome: ApprovalAnswer["outcome"], order: Answering, actor: Actor): Promise<ApprovalAnswer> {

@@ -85,8 +85,8 @@ test("a reminder counts what still waits, is sent once despite a restart, and en
   world.restartReminders();
   await (await world.open({ ...rejection, requestIds: [second] }))();
   await world.pass(30_000);
-  expect(world.messages.filter((text) => text.startsWith("2 held requests still await review"))).toEqual([
-    expect.stringContaining("the first is rejected on"),
+  expect(world.messages.filter((text) => text.startsWith("Held requests still await review"))).toEqual([
+    expect.stringMatching(/: 2 were waiting on .* the first is rejected on/),
     expect.stringContaining("1 decided in time, 1 expired without a review"),
   ]);
 });

@@ -80,7 +80,7 @@ export class HoldReminders {
     const dueAt = Math.max(this.#quietUntil, Math.min(...others.map((hold) => timeAfter(DUE_SHARE, hold))));
     if (now < dueAt) return Math.min(dueAt, holds[0]?.expiresAt.getTime() ?? dueAt);
     const requestIds = others.filter((hold) => timeAfter(COVERED_SHARE, hold) <= now).map(({ requestId }) => requestId);
-    const reminder = reminderOf(holds, requestIds);
+    const reminder = reminderOf(holds, requestIds, now);
     await incidents.report(reminder);
     this.#open.set(reminder.key, requestIds);
     this.#quietUntil = now + REMINDER_GAP_MS;
@@ -96,16 +96,18 @@ export class HoldReminders {
   }
 }
 
-function reminderOf(holds: readonly OpenHold[], requestIds: readonly string[]): IncidentFact {
+/** An incident keeps its text while requests are decided, so the count is dated. */
+function reminderOf(holds: readonly OpenHold[], requestIds: readonly string[], now: number): IncidentFact {
   const isOne = holds.length === 1;
   const deadline = withReadableTimes(holds[0]?.expiresAt.toISOString() ?? "");
   const asked = holds.filter(({ state }) => state === "waiting-second").length;
   const approvals = asked === 0 ? "" : `. An approver must answer for ${counted(asked, "request")}`;
-  const detail = `without a decision, ${isOne ? "it" : "the first"} is rejected on ${deadline}${approvals}`;
+  const count = `${holds.length} ${isOne ? "was" : "were"} waiting on ${withReadableTimes(new Date(now).toISOString())}`;
+  const detail = `${count}. Without a decision, ${isOne ? "it" : "the first"} is rejected on ${deadline}${approvals}`;
   return {
     key: `${KIND}:${requestIds[0]}`,
     kind: KIND,
-    title: `${counted(holds.length, "held request")} still ${isOne ? "awaits" : "await"} review`,
+    title: "Held requests still await review",
     severity: "warning",
     subject: "quarantine",
     detail,

@@ -245,16 +245,21 @@ export class FactIntake {
 
   /** The command's ID includes its author (`<id>/<name>`), so the author survives a manager crash. */
   async #decide(store: ManagerStore, run: Run, { state, order }: FactOf<"quarantineChanged">, at: Date): Promise<void> {
-    const requestIds = run.flatMap(({ fact }) => (fact.kind === "quarantineChanged" ? fact.requestId : []));
+    const changes = run.flatMap(({ fact }) => (fact.kind === "quarantineChanged" ? fact : []));
+    const requestIds = changes.map(({ requestId }) => requestId);
+    await store.openReviews.linkRuns(
+      changes.flatMap(({ requestId, runsAs = requestId }) => (runsAs === requestId ? [] : { requestId, runsAs })),
+    );
     const decidedBy = state === "expired" ? null : order.slice(order.indexOf("/") + 1) || "administrator";
     const before =
       state === "new"
         ? await store.openReviews.transitionAll(requestIds, DECIDED, REOPENED)
         : await store.openReviews.transitionAll(requestIds, undecidedStates, { to: state, decidedBy, decidedAt: at });
     const by = decidedBy === null ? "its time being over" : nameText(decidedBy);
-    const events = requestIds.flatMap((requestId) => {
+    const events = changes.flatMap(({ requestId, runsAs }) => {
       const from = quarantineStateSchema.safeParse(before.get(requestId)).data;
-      return from ? ({ kind: "quarantine.changed", severity: "notice", requestId, from, to: state, by } as const) : [];
+      const change = { requestId, to: state, by, ...(state === "released" && { runs: runsAs !== undefined }) };
+      return from ? ({ kind: "quarantine.changed", severity: "notice", from, ...change } as const) : [];
     });
     this.#unfinished.push(this.#parts.feed.record(...events));
   }

@@ -15,7 +15,7 @@ import type { Quarantine } from "./quarantine.ts";
 import { decideRelease } from "./release-policy.ts";
 import type { Replays } from "./replays.ts";
 import { changesText, counted, type RequestDecision, revokedText } from "./review-sentences.ts";
-import type { BulkDecision, QuarantineDecision } from "./types.ts";
+import type { BulkDecision, QuarantineDecision, QuarantineSummary } from "./types.ts";
 
 const listInput = z.object({
   states: z.array(quarantineStateSchema).max(10).optional(),
@@ -108,7 +108,11 @@ const jobAndRuleProcedures = (quarantine: Quarantine) => ({
     .input(z.object({ jobId: identifierInput }))
     .query(async ({ ctx, input }) => {
       const job = await quarantine.jobs.get(input.jobId);
-      const results = job.results.map((each) => ({ ...each, request: quarantine.shownTo(ctx.actor, each.request) }));
+      const shown = await quarantine.shownTo(
+        ctx.actor,
+        job.results.map(({ request }) => request),
+      );
+      const results = job.results.map((each, index) => ({ ...each, request: shown[index] as QuarantineSummary }));
       return { ...job, results };
     }),
   twoPersonRule: read("metadata.read").query(() => ({ reasons: quarantine.twoPersonRule.reasons })),
@@ -128,13 +132,17 @@ const listProcedures = (quarantine: Quarantine) => ({
     .input(listInput)
     .query(async ({ ctx, input }) => {
       const page = await quarantine.list(input);
-      return { ...page, items: page.items.map((item) => quarantine.shownTo(ctx.actor, item)) };
+      return { ...page, items: await quarantine.shownTo(ctx.actor, page.items) };
     }),
   groups: read("metadata.read")
     .input(groupsInput)
     .query(async ({ ctx, input: { by, offset, ...filter } }) => {
       const page = await (by === "request" ? quarantine.queue(filter, offset) : quarantine.groups(filter, by));
-      const groups = page.groups.map((group) => ({ ...group, first: quarantine.shownTo(ctx.actor, group.first) }));
+      const shown = await quarantine.shownTo(
+        ctx.actor,
+        page.groups.map(({ first }) => first),
+      );
+      const groups = page.groups.map((group, index) => ({ ...group, first: shown[index] as QuarantineSummary }));
       return { ...page, groups, ...(by === "request" && { offset }) };
     }),
   /** A mutation only because the IDs do not fit into a URL. */
@@ -163,10 +171,7 @@ export const quarantineProcedures = (quarantine: Quarantine, replays: Replays) =
   }),
   item: read("metadata.read")
     .input(itemInput)
-    .query(async ({ ctx, input }) => {
-      const item = quarantine.shownTo(ctx.actor, await quarantine.item(input.requestId));
-      return { ...item, samePayload: item.samePayload.map((other) => quarantine.shownTo(ctx.actor, other)) };
-    }),
+    .query(({ ctx, input }) => quarantine.item(input.requestId, ctx.actor)),
   payload: change("payload.unmask", payloadInput, ({ requestId, reason }) => ({ subject: requestId, reason })).mutation(
     ({ ctx, input }) => {
       if ((input.unmask || !isAllowed(ctx.actor.role, "payload.read")) && input.reason === undefined) {
@@ -175,7 +180,7 @@ export const quarantineProcedures = (quarantine: Quarantine, replays: Replays) =
           message: "reason: expected why you need to read the payload",
         });
       }
-      return quarantine.payload(input);
+      return quarantine.payloads.show(input);
     },
   ),
   replayVersions: read("metadata.read").query(() => replays.versions()),

@@ -1,13 +1,24 @@
 /** Builds the eight evidence blocks for a quarantine review from the request's record and its context. */
-import { type ContractJson, evaluateAccess, operationOf } from "@redoubt/application";
-import type { QuarantineBrief, QuarantineRow } from "@redoubt/database";
+import { type ContractJson, operationOf } from "@redoubt/application";
+import type { ManagerStore, QuarantineBrief, QuarantineRow } from "@redoubt/database";
 import { quarantineReasonOf } from "@redoubt/protocol";
-import { findings, isDecided, type QuarantineState, type RequestHop, requestSummary, stopText } from "@redoubt/shared";
+import { findings, isDecided, type RequestHop, stopText } from "@redoubt/shared";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { StateLink } from "../../links/state-link.ts";
+import { type DeclaredChanges, declaredChanges } from "./evidence/declared-changes.ts";
 import { differenceOf } from "./difference.ts";
 import { conclusionOf, type Evidence, evidenceOf, failedOn } from "./finding.ts";
-import type { QuarantineItem, QuarantineSummary, ReviewOutcome, SimilarRequest } from "./types.ts";
+import {
+  claimOf,
+  lastStepOf,
+  notesOf,
+  returnOf,
+  runIdOf,
+  stateOf,
+  stateTitleOf,
+  summaryOf,
+} from "./evidence/standing.ts";
+import type { LaterRun, QuarantineItem, QuarantineSummary, ReviewOutcome, SimilarRequest } from "./types.ts";
 
 const SIMILAR_MAX = 20;
 
@@ -17,12 +28,15 @@ export function toSummary(row: QuarantineBrief): QuarantineSummary {
     operation: row.operation,
     title: row.title,
     client: row.client ?? "unknown",
+    clientName: null,
     host: row.host,
     reason: quarantineReasonOf(row.reason),
     check: row.check,
     at: row.at.toISOString(),
-    state: row.state as QuarantineState,
-    summary: requestSummary(row),
+    state: stateOf(row),
+    stateTitle: stateTitleOf(row),
+    runId: runIdOf(row),
+    summary: summaryOf(row),
     severity: row.severity === "high" ? "high" : "low",
     claimedBy: claimOf(row),
     onQuarantine: row.held ? "hold" : "reject",
@@ -47,8 +61,14 @@ export function replyStatusOf(row: QuarantineRow, statusOfRun: number | null): n
 export const receivedAtOf = (row: QuarantineRow): string =>
   new Date(evidenceOf(row).admittedAt ?? row.at).toISOString();
 
-const claimOf = (row: QuarantineBrief): string | null =>
-  row.claimedUntil !== null && row.claimedUntil.getTime() > Date.now() ? row.reviewer : null;
+export async function laterRunOf(store: ManagerStore, row: QuarantineBrief): Promise<LaterRun | null> {
+  const run = await store.reviewJobs.runOf(row.requestId);
+  const runsAs = runIdOf(row) ?? run?.runsAs ?? null;
+  if (runsAs === null) return null;
+  if (run?.runsAs !== runsAs) return { runsAs, outcome: "unknown", replyStatus: null, by: row.decidedBy, at: null };
+  const { outcome, replyStatus, job } = run;
+  return { runsAs, outcome: outcome as ReviewOutcome, replyStatus, by: job.by, at: job.at.toISOString() };
+}
 
 export interface ItemParts extends BaseParts<"cluster" | "database" | "registry" | "state"> {
   readonly contract: ContractJson;
@@ -57,20 +77,25 @@ export interface ItemParts extends BaseParts<"cluster" | "database" | "registry"
 export async function quarantineItem(
   parts: ItemParts,
   row: QuarantineRow,
-): Promise<Omit<QuarantineItem, "consequences" | "samePayload" | "isSanctioned">> {
+): Promise<Omit<QuarantineItem, "consequences" | "samePayload" | "isSanctioned" | "offendingFields">> {
   const { contract } = parts;
   const evidence = evidenceOf(row);
   const payload = await parts.database.answering((store) => store.quarantine.payload(row.requestId));
   const text = payload ? Buffer.from(payload).toString("utf8") : "";
   const operation = operationOf(contract, row.operation);
-  const run = await parts.database.answering((store) => store.reviewJobs.runOf(row.requestId));
+  const [run, origin] = await parts.database.answering((store) =>
+    Promise.all([laterRunOf(store, row), store.quarantine.originOf(row.requestId)]),
+  );
+  const now = Date.parse(receivedAtOf(row));
+  const declared = declaredChanges(contract, { ...row, principal: row.client ?? "", now, inputText: text });
   return {
     ...toSummary({ ...row, check: evidence.check }),
     asOf: new Date().toISOString(),
     conclusion: conclusionOf(row),
     difference: differenceOf(evidence),
     replyStatus: replyStatusOf(row, run?.replyStatus ?? null),
-    run: run && { runsAs: run.runsAs, outcome: run.outcome as ReviewOutcome, replyStatus: run.replyStatus },
+    run,
+    runOf: origin?.requestId ?? null,
     verdict: {
       sentence: verdictSentence(row, evidence),
       at: row.at.toISOString(),
@@ -92,7 +117,8 @@ export async function quarantineItem(
     did: {
       executionServer: evidence.executionServer === "" ? null : evidence.executionServer,
       attempts: row.attempt,
-      objects: await objectsOf(parts, row, text, evidence.executionServer !== ""),
+      objects: await objectsOf(parts, row, declared?.objects ?? [], evidence.executionServer !== ""),
+      others: declared?.others ?? null,
       reply: { status: null, released: false, leakFindings: row.reason === "leak" ? [evidence.detail] : [] },
     },
     confidence: await confidenceOf(parts, row, evidence),
@@ -129,8 +155,13 @@ type Touched = QuarantineItem["did"]["objects"];
 const OBJECTS_ASKED_MAX = 16;
 
 /** The objects that the operation declares for this input, with the versions that the request's execution stored. */
-async function objectsOf(parts: ItemParts, row: QuarantineRow, text: string, wasExecuted: boolean): Promise<Touched> {
-  const declared = declaredObjects(parts, row.operation, text);
+async function objectsOf(
+  parts: ItemParts,
+  row: QuarantineRow,
+  objects: DeclaredChanges["objects"],
+  wasExecuted: boolean,
+): Promise<Touched> {
+  const declared = objects.map((object) => ({ ...object, allowed: true, versions: [] }));
   if (!wasExecuted) return declared;
   return Promise.all(
     declared.map(async (object, index) =>
@@ -139,21 +170,6 @@ async function objectsOf(parts: ItemParts, row: QuarantineRow, text: string, was
         : object,
     ),
   );
-}
-
-function declaredObjects({ contract }: ItemParts, operation: string, text: string): Touched {
-  try {
-    const access = evaluateAccess(contract, operation, JSON.parse(text));
-    if (!access.ok) return [];
-    return access.value.map(({ object, mode }) => ({
-      object,
-      mode: mode === "read" ? ("read" as const) : ("written" as const),
-      allowed: true,
-      versions: [],
-    }));
-  } catch {
-    return [];
-  }
 }
 
 /** The request's versions on the replicas that respond. All are aborted, because none was verified. */
@@ -246,8 +262,8 @@ async function historyOf({ database }: ItemParts, row: QuarantineRow): Promise<Q
   const note = (items: readonly QuarantineRow[], relation: SimilarRequest["relation"]): void => {
     for (const item of items) {
       if (item.requestId === row.requestId || similar.has(item.requestId)) continue;
-      const { requestId, operation, at, state } = item;
-      similar.set(requestId, { requestId, operation, at: at.toISOString(), log: "L1", relation, outcome: state });
+      const { requestId, operation, at, state: outcome, stateTitle } = toSummary(item);
+      similar.set(requestId, { requestId, operation, at, log: "L1", relation, outcome, stateTitle });
     }
   };
   note(bySignature.items, signatureGroup === null ? "same payload" : "same signature");
@@ -286,21 +302,18 @@ const SHADOW_OUTCOMES = {
   inconclusive: ["not run", "it was inconclusive"],
 } as const;
 
-export function whoOf(row: QuarantineRow): QuarantineItem["who"] {
-  const notes = Array.isArray(row.notes) ? (row.notes as { at?: unknown; by?: unknown; text?: unknown }[]) : [];
+export function whoOf(row: QuarantineBrief): QuarantineItem["who"] {
   const claimedBy = claimOf(row);
-  const decision = [...notes].reverse().find(({ text }) => /^(released|rejected|confirmed): /.test(String(text ?? "")));
+  const step = lastStepOf(row);
   return {
     claimedBy,
     claimedUntil: claimedBy === null ? null : (row.claimedUntil?.toISOString() ?? null),
     releaseRequestedBy: row.releaseRequestedBy,
     decidedBy: row.decidedBy,
     decidedAt: row.decidedAt?.toISOString() ?? null,
-    decisionReason: row.decisionNote ?? (row.decidedBy === null ? null : reasonOf(decision?.text)),
+    decisionReason: row.decisionNote ?? (step?.verb === row.state ? step.reason : null),
     deadline: heldUntil(row),
-    notes: notes.map(({ at, by, text }) => ({ at: String(at ?? ""), by: String(by ?? ""), text: String(text ?? "") })),
+    returned: returnOf(row),
+    notes: notesOf(row),
   };
 }
-
-const reasonOf = (text: unknown): string | null =>
-  typeof text === "string" ? text.slice(text.indexOf(": ") + 2) : null;

@@ -6,10 +6,12 @@ import {
   isDecided,
   type QuarantineState,
   quarantineStates,
+  reviewStateTitles,
   undecidedStates,
 } from "@redoubt/shared";
 import { classify } from "./finding.ts";
 import { toSummary } from "./quarantine-item.ts";
+import { stateOf, stateTitleOf } from "./evidence/standing.ts";
 import type { QuarantineGroup } from "./types.ts";
 
 const isUndecided = ({ state }: QuarantineBrief): boolean => !isDecided(state);
@@ -43,7 +45,13 @@ export function toGroup({ key, rows, total, lastAt }: QuarantineGroupRows): Quar
   if (!rows[0]) return [];
   const first = toSummary(rows[0]);
   const states: QuarantineGroup["states"] = {};
-  for (const row of rows) states[row.state as QuarantineState] = (states[row.state as QuarantineState] ?? 0) + 1;
+  const standings = new Map<string, QuarantineGroup["standings"][number]>();
+  for (const row of rows) {
+    const [state, title] = [stateOf(row), stateTitleOf(row)];
+    states[state] = (states[state] ?? 0) + 1;
+    if (title !== reviewStateTitles.new)
+      standings.set(title, { state, title, count: (standings.get(title)?.count ?? 0) + 1 });
+  }
   return [
     {
       key,
@@ -57,6 +65,7 @@ export function toGroup({ key, rows, total, lastAt }: QuarantineGroupRows): Quar
       clients: [...new Set(rows.map(({ client }) => client ?? "unknown"))],
       hosts: [...new Set(rows.map(({ host }) => host))],
       states,
+      standings: [...standings.values()],
       signatureId: rows.find(({ signatureId }) => signatureId !== null)?.signatureId ?? null,
       lastAt: lastAt.toISOString(),
     },

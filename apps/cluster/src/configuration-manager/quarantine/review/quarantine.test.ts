@@ -32,6 +32,7 @@ const effectsOf = (decision: ReviewDecision): ReviewEffects => {
     runs,
     skipped: [],
     evicted: [],
+    resent: [],
     senders: [],
     moreSenders: 0,
     signatures: [],
@@ -50,6 +51,7 @@ async function open(): Promise<Quarantine> {
   };
   const jobs = new TestJobs(undefined, systemClock);
   const quarantine = new Quarantine({
+    userNames: { of: async () => new Map() },
     jobs,
     ...manager,
     contract,
@@ -188,10 +190,10 @@ test("a title quotes no confidential value, and none at all for events and for r
   expect(quarantine.titleOf("pay", '{"amount":7,"card":"4111"}')).toBe("Pay 7 with ••••••");
   expect(quarantine.titleOf("pay")).toBe("Pay … with …");
   const summary = { operation: "pay", title: "Pay 7" } as never;
-  const titleFor = (role: Actor["role"]) => quarantine.shownTo<{ title: string } & never>(actor("x", role), summary);
+  const titleFor = async (role: Actor["role"]) => (await quarantine.shownTo(actor("x", role), [summary as never]))[0];
   for (const role of ["viewer", "operator", "auditor"] as const)
-    expect(titleFor(role)).toMatchObject({ title: "Pay … with …" });
-  expect(titleFor("reviewer")).toMatchObject({ title: "Pay 7" });
+    expect(await titleFor(role)).toMatchObject({ title: "Pay … with …" });
+  expect(await titleFor("reviewer")).toMatchObject({ title: "Pay 7" });
 });
 
 test("the preview of 200 releases is a few sentences", () => {

@@ -2,16 +2,9 @@
  * Reviews of quarantined requests. It is the regulator's log that keeps a request from running. The regulator previews
  * and applies each decision; the rows here are updated when its events arrive.
  */
-import { maskedInputNames, operationOf, operationTitle, requestTitle } from "@redoubt/application";
+import { maskedInputNames, operationTitle, requestTitle } from "@redoubt/application";
 import type { ManagerOpening, QuarantineBrief, QuarantineGrouping } from "@redoubt/database";
-import {
-  isDecided,
-  type QuarantineState,
-  quarantineStates,
-  REVIEW_REQUESTS_MAX,
-  type RequestId,
-  undecidedStates,
-} from "@redoubt/shared";
+import { isDecided, type QuarantineState, REVIEW_REQUESTS_MAX, type RequestId } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { isAllowed } from "../../api/permissions.ts";
 import { checkPreview } from "../../api/previews.ts";
@@ -19,13 +12,14 @@ import type { ApplicationVersions } from "../../application/versions/application
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { Signatures } from "../signatures/signatures.ts";
 import { type DecisionPlan, type PlanParts, planDecision, underTwoPersonRule } from "./decision-plan.ts";
+import { notFound, Payloads } from "./payloads.ts";
 import { type ItemParts, quarantineItem, toSummary } from "./quarantine-item.ts";
 import { classifyOlderRows, countsOf, toGroup, undecidedOf } from "./quarantine-lists.ts";
-import { maskedInput, maskPayload } from "./quarantine-payload.ts";
-import { fieldsRead, formatPayload, locateGuilty, markGuiltyFields, type Reduced } from "./reduced-attack.ts";
+import { maskedInput } from "./quarantine-payload.ts";
 import { idsOf, type ReleaseAsk, ReleaseAsks } from "./release-asks.ts";
 import { ReviewJobs, type ReviewJobsParts } from "./review-jobs.ts";
 import { describeEffects, type RequestDecision } from "./review-sentences.ts";
+import { runIdOf } from "./evidence/standing.ts";
 import { TwoPersonRule } from "./two-person-rule.ts";
 import type {
   BulkDecision,
@@ -34,14 +28,11 @@ import type {
   QuarantineGroups,
   QuarantineItem,
   QuarantinePage,
-  QuarantinePayload,
   QuarantineSummary,
   RequestsPreview,
 } from "./types.ts";
 
 const CLAIM_MS = 30 * 60_000;
-const RULE_CHANGES_MAX = 100;
-const DECIDED = quarantineStates.filter(isDecided);
 const STATE_AFTER = { release: "released", reject: "rejected", confirm: "confirmed", reopen: "new" } as const;
 const NOTE_VERBS = { ...STATE_AFTER, reopen: "reopened" } as const;
 const WAITS_FOR_SECOND = "It now awaits a second person with the approver role.";
@@ -62,18 +53,21 @@ type OfOne = Reasoned & { readonly requestId: RequestId };
 interface QuarantineParts extends BaseParts<"feed" | "regulator">, ItemParts, PlanParts, ReviewJobsParts {
   readonly applications: ApplicationVersions;
   readonly signatures: Signatures;
+  readonly userNames: { of(principals: readonly string[], objects?: readonly string[]): Promise<Map<string, string>> };
 }
 
 export class Quarantine {
   readonly jobs: ReviewJobs;
   readonly twoPersonRule: TwoPersonRule;
   readonly asks: ReleaseAsks;
+  readonly payloads: Payloads;
   readonly #parts: QuarantineParts;
   /** Requests with a decision in progress. */
   readonly #deciding = new Set<string>();
 
   constructor(parts: QuarantineParts) {
     this.#parts = parts;
+    this.payloads = new Payloads(parts);
     this.jobs = new ReviewJobs(parts);
     this.twoPersonRule = new TwoPersonRule(parts.database);
     this.asks = new ReleaseAsks(parts);
@@ -92,10 +86,22 @@ export class Quarantine {
     return requestTitle(contract, operation, maskedInput(maskedInputNames(applications.contracts, operation), payload));
   }
 
-  /** A title quotes the payload. */
-  shownTo<Summary extends QuarantineSummary>({ role }: Actor, summary: Summary): Summary {
-    if (isAllowed(role, "payload.unmask")) return summary;
-    return { ...summary, title: this.titleOf(summary.operation) };
+  /**
+   * A title quotes the payload, and a user's name is application data.
+   * @param objects that the requests name
+   */
+  async shownTo<Summary extends QuarantineSummary>(
+    { role }: Actor,
+    summaries: readonly Summary[],
+    objects?: readonly string[],
+  ): Promise<Summary[]> {
+    const users = isAllowed(role, "end-user.find") ? summaries.map(({ client }) => client) : [];
+    const names = await this.#parts.userNames.of(users, objects);
+    return summaries.map((summary) => ({
+      ...summary,
+      title: isAllowed(role, "payload.unmask") ? summary.title : this.titleOf(summary.operation),
+      clientName: names.get(summary.client) ?? null,
+    }));
   }
 
   async list(filter: QuarantineFilter): Promise<QuarantinePage> {
@@ -132,31 +138,29 @@ export class Quarantine {
     return rows.filter(({ state }) => isDecided(state)).map(({ requestId }) => requestId);
   }
 
-  async item(requestId: string): Promise<QuarantineItem> {
+  /** Without an actor, it is not for display. */
+  async item(requestId: string, actor?: Actor): Promise<QuarantineItem> {
     const row = await this.#parts.database.answering((store) => store.quarantine.get(requestId));
     if (!row) throw notFound();
-    const [evidence, consequences, same, release] = await Promise.all([
+    const [evidence, consequences, same, offendingFields, release] = await Promise.all([
       quarantineItem(this.#parts, row),
       this.#consequences(row),
-      this.#samePayload(row),
+      this.payloads.same(row),
+      actor && isAllowed(actor.role, "payload.unmask") ? this.payloads.offendingFields(row) : [],
       this.#parts.regulator.preview({ kind: "release", requestIds: idsOf([row]), rerun: false }).catch(() => undefined),
     ]);
     const isSanctioned = row.finding === "attack" || (release?.senders.some(({ losesBlock }) => losesBlock) ?? false);
-    return { ...evidence, consequences, isSanctioned, samePayload: same.map(toSummary) };
-  }
-
-  async #samePayload(row: QuarantineBrief): Promise<QuarantineBrief[]> {
-    const { payloadKey } = row;
-    if (payloadKey === null) return [row];
-    const found = await this.#parts.database.answering((store) =>
-      Promise.all(
-        [undecidedStates, DECIDED].map((states) =>
-          store.quarantine.oldest({ payloadKey, states, limit: REVIEW_REQUESTS_MAX }),
-        ),
-      ),
-    );
-    const others = found.flat().filter(({ requestId }) => requestId !== row.requestId);
-    return [row, ...others].slice(0, REVIEW_REQUESTS_MAX).sort((one, other) => one.at.getTime() - other.at.getTime());
+    const checked = evidence.difference ? [evidence.difference.field] : [];
+    const samePayload = actor ? await this.shownTo(actor, same.map(toSummary)) : same.map(toSummary);
+    const item = {
+      ...evidence,
+      consequences,
+      isSanctioned,
+      samePayload,
+      offendingFields: [...offendingFields, ...checked],
+    };
+    const objects = item.did.objects.map(({ object }) => object);
+    return (actor && (await this.shownTo(actor, [item], objects))[0]) ?? item;
   }
 
   /** The evidence stays readable while the regulator is down. */
@@ -195,50 +199,6 @@ export class Quarantine {
       reopen,
       nothing: [nothing],
     };
-  }
-
-  async payload({ requestId, unmask }: { requestId: string; unmask: boolean }): Promise<QuarantinePayload> {
-    const [row, payload] = await this.#parts.database.answering(({ quarantine }) =>
-      Promise.all([quarantine.get(requestId), quarantine.payload(requestId)]),
-    );
-    if (!row) throw notFound();
-    if (!payload) throw new AdministrationError("not-found", "Retention has erased its payload.", "requestId");
-    const { contract, applications } = this.#parts;
-    const text = Buffer.from(payload).toString("utf8");
-    const confidential = unmask ? new Set<string>() : maskedInputNames(applications.contracts, row.operation);
-    const [learned, expression] = await Promise.all([this.#learned(row), this.#ruleOf(row)]);
-    const input = maskedInput(confidential, text);
-    const triggers = [
-      ...(learned ? locateGuilty(learned, input, operationOf(contract, row.operation)?.input) : []),
-      ...fieldsRead(expression).map((pointer) => ({ pointer, reason: `the rule "${row.check}" reads it` })),
-    ];
-    const shown = maskPayload(confidential, requestId, text, unmask);
-    return {
-      ...shown,
-      reduced: learned && markGuiltyFields(learned, confidential),
-      formatted: formatPayload(input, triggers, confidential),
-    };
-  }
-
-  /** The first request with this payload is the one that was learned from. The payload stays readable without it. */
-  async #learned(row: QuarantineBrief): Promise<Reduced | null> {
-    const [first = row] = await this.#samePayload(row);
-    try {
-      const { reducedInput = null, guilty = [] } =
-        (await this.#parts.signatures.learning(first.requestId as RequestId)) ?? {};
-      return reducedInput === null ? null : { reducedInput, guilty };
-    } catch (error) {
-      if (error instanceof AdministrationError) return null;
-      throw error;
-    }
-  }
-
-  /** The expression that the rule had when it stopped the request; otherwise empty. */
-  async #ruleOf({ reason, check, at }: QuarantineBrief): Promise<string> {
-    if (reason !== "rule") return "";
-    const changes = await this.#parts.database.answering((store) => store.rules.history(check, RULE_CHANGES_MAX));
-    const { expression } = (changes.find((change) => change.at <= at)?.definition ?? {}) as { expression?: unknown };
-    return typeof expression === "string" ? expression : "";
   }
 
   async claim(requestId: string, actor: Actor): Promise<QuarantineDecision> {
@@ -292,8 +252,7 @@ export class Quarantine {
         const none = { senders: [], moreSenders: 0, signatures: [], runs: [], jobId: null };
         return { ...previewOf(plan), ...none, sentences: [...warnings, WAITS_FOR_SECOND], state: "waiting-second" };
       }
-      // For a rejection, an older regulator would block the sender. It computes another ID, and so does nothing.
-      const guard = previewId !== undefined || kind === "reject" ? plan.effects.previewId : undefined;
+      const guard = previewId === undefined ? undefined : plan.effects.previewId;
       const effects = await regulator.decide(decision, actor.name, guard);
       if (effects.requestIds.length === 0) throw new AdministrationError("conflict", ALREADY_RUN);
       // The decision is in force now, so a slow database must not turn it into an error.
@@ -332,7 +291,7 @@ export class Quarantine {
   async #plan(wanted: RequestDecision, actor: Actor, insist: boolean): Promise<ListedPlan> {
     const rows = await this.#decidable(wanted);
     const ruled = await underTwoPersonRule({ staff: this.#parts.staff, asks: this.asks }, wanted, rows, actor);
-    const requests = ruled.rows.map((row) => this.shownTo(actor, toSummary(row)));
+    const requests = await this.shownTo(actor, ruled.rows.map(toSummary));
     return { ...(await planDecision(this.#parts, ruled, insist)), requests };
   }
 
@@ -366,13 +325,10 @@ export class Quarantine {
 const ALL_SKIPPED = "Nothing was done. To run such a request anyway, insist on it (--insist).";
 const ALREADY_RUN = "This held request was released and has run, which cannot be undone. Block its client instead.";
 
-const notFound = (): AdministrationError =>
-  new AdministrationError("not-found", "No quarantined request has this id.", "requestId");
-
 /** Why this decision is not allowed for this request; undefined if it is allowed. */
 function obstacleTo({ kind }: RequestDecision, row: QuarantineBrief): string | undefined {
   if (!isDecided(row.state)) return kind === "reopen" ? "This request has no decision to reopen." : undefined;
-  const hasRun = row.held && row.state === "released";
+  const hasRun = runIdOf(row) === row.requestId;
   if (kind === "reopen") return hasRun ? ALREADY_RUN : undefined;
   const by = row.decidedBy === null ? "" : ` by ${row.decidedBy}`;
   return `This request was already ${row.state}${by}; a decision is taken once${hasRun ? "" : ", unless it is reopened"}.`;

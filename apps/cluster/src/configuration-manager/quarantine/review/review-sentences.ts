@@ -50,6 +50,24 @@ function signatureSentences({ signatures, withdrawn = [] }: ReviewEffects): stri
   ].filter((sentence) => sentence !== false);
 }
 
+const RESENT = {
+  succeeded: "and that has succeeded. This run would do it a second time",
+  pending: "and that is running now. This run may do it a second time",
+  quarantined: "and that was quarantined too. Running both would do it twice",
+} as const;
+
+function resendSentences({ runs, resent }: ReviewEffects): string[] {
+  if (resent.length === 0)
+    return runs.some(({ requestId, runsAs }) => requestId !== runsAs)
+      ? ["The sender is not known to have sent the same again."]
+      : [];
+  return Object.entries(RESENT).flatMap(([state, outcome]) => {
+    const found = resent.filter((each) => each.state === state);
+    const names = found.map(({ requestId, as }) => `${requestId.slice(0, 12)} as ${as.slice(0, 12)}`);
+    return found.length === 0 ? [] : `The sender has sent the same again (${listed(names, 3)}), ${outcome}.`;
+  });
+}
+
 function requestSentences(decision: ReviewDecision, effects: ReviewEffects): string[] {
   const { requestIds, runs, rejected, skipped, evicted } = effects;
   const held = runs.filter(({ requestId, runsAs }) => requestId === runsAs).length;
@@ -59,6 +77,11 @@ function requestSentences(decision: ReviewDecision, effects: ReviewEffects): str
   const parts: [number, (requests: string) => string][] = [
     [held, (requests) => `Runs ${requests}. The client gets the reply if the acceptance test passes.`],
     [runs.length - held, (requests) => `Runs ${requests} again under a new ID, with the acceptance test.`],
+    [
+      runs.length - held,
+      (requests) =>
+        `The sender was told that ${requests} had been rejected and had changed nothing. It learns of the run only if it polls or retries with the same key.`,
+    ],
     [
       runs.length > 1 ? runs.length : 0,
       (requests) => `The ${requests} run one after another, in their order of arrival.`,
@@ -76,7 +99,7 @@ function requestSentences(decision: ReviewDecision, effects: ReviewEffects): str
 }
 
 export function describeEffects(decision: ReviewDecision, effects: ReviewEffects): DecisionPreview {
-  const requests = requestSentences(decision, effects);
+  const requests = [...requestSentences(decision, effects), ...resendSentences(effects)];
   const sanctions = [...senderSentences(decision, effects), ...signatureSentences(effects)];
   // What the decision is named after comes first.
   const isAboutRequests =

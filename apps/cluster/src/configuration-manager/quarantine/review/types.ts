@@ -8,12 +8,18 @@ export interface QuarantineSummary {
   /** The operation's display title, filled in from the input for the roles that may read payloads. */
   title: string;
   client: string;
+  /** The name of an end user, if it is known and the role may look users up. */
+  clientName: string | null;
   host: string;
   reason: QuarantineReason;
   /** Name of the acceptance test, rule or signature that failed or matched. */
   check: string;
   at: string;
   state: QuarantineState;
+  /** The state in words. It also says whether the request has run, and why it is back in review. */
+  stateTitle: string;
+  /** The ID under which a reviewer has run it: its own if it was held. */
+  runId: string | null;
   /** Its state and why it was stopped, in one line. */
   summary: string;
   severity: "low" | "high";
@@ -47,6 +53,8 @@ export interface QuarantineGroup {
   clients: string[];
   hosts: string[];
   states: Partial<Record<QuarantineState, number>>;
+  /** The same by `stateTitle`, without the requests that nobody has touched. */
+  standings: { state: QuarantineState; title: string; count: number }[];
   /** The signature that stopped the later ones, if any. */
   signatureId: string | null;
   lastAt: string;
@@ -101,6 +109,26 @@ export interface ReviewRun {
   runsAs: string | null;
   outcome: ReviewOutcome;
   replyStatus: number | null;
+}
+
+/** The run that a reviewer has started. Only the ID is known if the manager crashed at that moment. */
+export interface LaterRun extends ReviewRun {
+  by: string | null;
+  at: string | null;
+}
+
+/** Why a request is back in review. With `failed`, the other fields are those of the release that ran it. */
+export interface ReviewReturn {
+  how: "declined" | "withdrawn" | "reopened" | "failed";
+  by: string;
+  at: string;
+  reason: string;
+}
+
+export interface ReviewNote {
+  at: string;
+  by: string;
+  text: string;
 }
 
 export interface ReviewJobSummary {
@@ -172,6 +200,7 @@ export interface SimilarRequest {
   log: "L1" | "L2";
   relation: "same signature" | "same payload" | "same host" | "same client" | "near duplicate";
   outcome: string;
+  stateTitle: string;
 }
 
 /** Result of running the request again in isolation on the state at its place in the version chain (docs/internals/protocol.md §6). */
@@ -200,7 +229,11 @@ export interface QuarantineItem extends QuarantineSummary {
   /** The status of its client's answer; null if that is unknown, or if it is running. */
   replyStatus: number | null;
   /** What happened when it ran after a release. */
-  run: ReviewRun | null;
+  run: LaterRun | null;
+  /** The rejected request whose run this is. */
+  runOf: string | null;
+  /** The fields that its rule reads, its check names, or learning found. The last need the right to read payloads. */
+  offendingFields: string[];
   /** Block 1: one sentence that says what failed and where it came from. */
   verdict: {
     sentence: string;
@@ -229,6 +262,8 @@ export interface QuarantineItem extends QuarantineSummary {
     executionServer: string | null;
     attempts: number;
     objects: ObjectTouched[];
+    /** What else it may change, in words. Null if its objects are not known at all. */
+    others: string[] | null;
     reply: { status: number | null; released: boolean; leakFindings: string[] };
   };
   /** Block 4: evidence on whether the failure was a coincidence. */
@@ -272,7 +307,8 @@ export interface QuarantineItem extends QuarantineSummary {
     decidedAt: string | null;
     decisionReason: string | null;
     deadline: string | null;
-    notes: { at: string; by: string; text: string }[];
+    returned: ReviewReturn | null;
+    notes: ReviewNote[];
   };
 }
 

@@ -6,12 +6,12 @@ import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { SelectField } from "@/ui/field";
 import { TypedFilter } from "@/ui/typed-filter";
-import { type Filters, groupings, noFilters } from "./filters";
+import { type Filters, groupings } from "./filters";
 import { reasonTitles } from "../words";
 
 interface FiltersProps {
   filters: Filters;
-  onChange: (filters: Filters) => void;
+  onChange: (changed: Partial<Filters>) => void;
 }
 
 const unlabelled = "gap-0! [&>label]:sr-only";
@@ -28,18 +28,21 @@ export function FilterBar({ filters, onChange, children }: FiltersProps & { chil
         label="State"
         className={unlabelled}
         value={state}
-        onChange={(event) => onChange({ ...filters, state: event.target.value as Filters["state"] })}
+        onChange={(event) => onChange({ state: event.target.value as Filters["state"] })}
         options={[
           { value: "open", label: "Undecided" },
           { value: "all", label: "All" },
-          ...quarantineStates.map((value) => ({ value, label: reviewStateTitles[value] })),
+          ...quarantineStates.map((value) => ({
+            value,
+            label: value === "released" ? "Run or unblocked" : reviewStateTitles[value],
+          })),
         ]}
       />
       <SelectField
         label="Group by"
         className={unlabelled}
         value={by}
-        onChange={(event) => onChange({ ...filters, by: event.target.value as Filters["by"] })}
+        onChange={(event) => onChange({ by: event.target.value as Filters["by"] })}
         options={groupings.map((value) => ({ value, label: value === "request" ? "Not grouped" : `By ${value}` }))}
       />
       <Button aria-expanded={isOpen} onClick={() => setWanted(!isOpen)}>
@@ -59,7 +62,10 @@ export function FilterBar({ filters, onChange, children }: FiltersProps & { chil
           {active > 0 && (
             <p className="flex min-w-0 items-center gap-2 text-ink-soft max-sm:col-span-2">
               {filters.check !== "" && <span className="truncate">Only “{inert(filters.check)}”</span>}
-              <Button look="ghost" onClick={() => onChange({ ...noFilters, by, state })}>
+              <Button
+                look="ghost"
+                onClick={() => onChange({ finding: "", reason: "", operation: "", check: "", client: "", host: "" })}
+              >
                 Clear
               </Button>
             </p>
@@ -75,30 +81,22 @@ function Others({ filters, onChange }: FiltersProps) {
     <>
       <SelectField
         label="Verdict"
-        value={filters.finding ?? ""}
-        onChange={(event) =>
-          onChange({ ...filters, finding: findings.find((each) => each === event.target.value) ?? null })
-        }
+        value={filters.finding}
+        onChange={(event) => onChange({ finding: findings.find((each) => each === event.target.value) ?? "" })}
         options={[{ value: "", label: "Any" }, ...findings.map((value) => ({ value, label: findingTitles[value] }))]}
       />
       <SelectField
         label="Stopped by"
-        value={filters.reason ?? ""}
-        onChange={(event) =>
-          onChange({ ...filters, reason: quarantineReasons.find((each) => each === event.target.value) ?? null })
-        }
+        value={filters.reason}
+        onChange={(event) => onChange({ reason: quarantineReasons.find((each) => each === event.target.value) ?? "" })}
         options={[
           { value: "", label: "Any" },
           ...quarantineReasons.map((reason) => ({ value: reason, label: reasonTitles[reason] })),
         ]}
       />
-      <TypedFilter
-        label="Operation"
-        value={filters.operation}
-        onSettle={(operation) => onChange({ ...filters, operation })}
-      />
-      <TypedFilter label="Client" value={filters.client} onSettle={(client) => onChange({ ...filters, client })} />
-      <TypedFilter label="Address" value={filters.host} onSettle={(host) => onChange({ ...filters, host })} />
+      <TypedFilter label="Operation" value={filters.operation} onSettle={(operation) => onChange({ operation })} />
+      <TypedFilter label="Client" value={filters.client} onSettle={(client) => onChange({ client })} />
+      <TypedFilter label="Address" value={filters.host} onSettle={(host) => onChange({ host })} />
     </>
   );
 }

@@ -1,8 +1,12 @@
+import { createLoader } from "nuqs/server";
 import { describe, expect, it } from "vitest";
-import { listInput, noFilters, readFilters, writeFilters } from "./filters.ts";
+import { filterParsers, listInput, matchesFilters, writeFilters } from "./filters.ts";
 import { holdRows } from "./held-rows.ts";
 import { byDeadline, decidableIn, neighbourOf, nextAfter, offsetFor, renderedRows, rowsLoaded } from "./queue.ts";
 import { newIn, selectedIn, toggled, withGroups } from "./selection";
+
+const readFilters = createLoader(filterParsers);
+const noFilters = readFilters("");
 
 describe("filters in the URL", () => {
   it("survive a round trip", () => {
@@ -15,11 +19,20 @@ describe("filters in the URL", () => {
       reason: "leak",
       client: "a&b=c",
     } as const;
-    expect(readFilters(new URLSearchParams(writeFilters(filters)))).toEqual(filters);
+    expect(readFilters(writeFilters(filters))).toEqual(filters);
     expect(writeFilters(noFilters)).toBe("");
   });
   it("ignore unknown values", () => {
-    expect(readFilters(new URLSearchParams("state=gone&reason=x&limit=1e9"))).toEqual(noFilters);
+    expect(readFilters("?state=gone&reason=x&limit=1e9")).toEqual(noFilters);
+  });
+  it("limit the requests that a decision on all with one payload takes", () => {
+    const request = { finding: "bug", reason: "leak", operation: "pay", check: "sum", client: "shop-a", host: "::1" };
+    const others = { finding: "rule", reason: "crash", operation: "x", check: "x", client: "shop-b", host: "x" };
+    for (const [name, other] of Object.entries(others)) {
+      const filters = readFilters({ [name]: request[name as keyof typeof request] });
+      const matches = [request, { ...request, [name]: other }].map((each) => matchesFilters(filters, each));
+      expect(matches, name).toEqual([true, false]);
+    }
   });
   it("default to all undecided requests", () => {
     expect(listInput(noFilters)).toMatchObject({ by: "request", offset: 0 });

@@ -1,6 +1,6 @@
 "use client";
 /** The inbox's rows. They have one height, so only those in view are rendered, however long the list is. */
-import { findingTitles, quarantineStates, reviewStateTitles, stopText } from "@redoubt/shared";
+import { findingTitles, stopText } from "@redoubt/shared";
 import { type KeyboardEvent, type MouseEvent, useEffect, useEffectEvent, useRef, useState } from "react";
 import type { QuarantineGroup } from "@/live/types";
 import { formatCount } from "@/text/format";
@@ -13,7 +13,7 @@ import { renderedRows, requestOf, rowHeight, rowIndexOf } from "./queue";
 import { newIn, type Selection, selectedIn } from "./selection";
 import { keys } from "../shortcuts";
 import type { Inbox } from "../use-inbox";
-import { findingTones, listed, stateTones } from "../words";
+import { findingTones, listed, senderOf, stateTones } from "../words";
 
 /** For the first paint. */
 const assumedHeight = 800;
@@ -130,7 +130,7 @@ function QueueRow({ inbox, group, number, isCurrent, tabIndex, selected, onToggl
               aria-label={`Select ${inert(first.title)} from ${listed(clients)}`}
               aria-keyshortcuts={isCurrent ? keys.select : undefined}
               tabIndex={tabIndex}
-              disabled={undecidedIds.length === 0}
+              disabled={undecidedIds.length === 0 || !inbox.isCurrent}
               checked={selectedIn(selected, group).length > 0}
               onChange={() => onToggle(group)}
             />
@@ -151,7 +151,7 @@ function QueueRow({ inbox, group, number, isCurrent, tabIndex, selected, onToggl
                 <button
                   type="button"
                   tabIndex={tabIndex}
-                  onClick={() => inbox.filter({ ...inbox.filters, by: "request", finding, operation, check })}
+                  onClick={() => inbox.filter({ by: "request", finding, operation, check })}
                   className="relative whitespace-nowrap text-accent text-xs underline underline-offset-2"
                 >
                   Show all {formatCount(total)}
@@ -166,7 +166,7 @@ function QueueRow({ inbox, group, number, isCurrent, tabIndex, selected, onToggl
               <ToneIcon tone={findingTones[finding]} className="size-3" />
               <span className="sr-only">{group.findings.map((each) => findingTitles[each]).join(", ")}: </span>
               <span className="min-w-0 flex-1 truncate">
-                {listed(clients)} · {inert(stopText(first))}
+                {clients.length === 1 ? senderOf(first) : listed(clients)} · {inert(stopText(first))}
               </span>
               {later > 0 ? <Badge tone="warn">{formatCount(later)} new, not selected</Badge> : <States group={group} />}
             </div>
@@ -178,13 +178,11 @@ function QueueRow({ inbox, group, number, isCurrent, tabIndex, selected, onToggl
 }
 
 /** A row that is only new says nothing. */
-function States({ group: { states, total } }: { group: QuarantineGroup }) {
-  return quarantineStates
-    .filter((state) => state !== "new" && states[state] !== undefined)
-    .map((state) => (
-      <span key={state} className={classes("whitespace-nowrap", toneText[stateTones[state]])}>
-        {reviewStateTitles[state]}
-        {states[state] !== total && ` (${states[state]})`}
-      </span>
-    ));
+function States({ group: { standings, total } }: { group: QuarantineGroup }) {
+  return standings.map(({ state, title, count }) => (
+    <span key={title} className={classes("whitespace-nowrap", toneText[stateTones[state]])}>
+      {title}
+      {count !== total && ` (${count})`}
+    </span>
+  ));
 }

@@ -1,38 +1,22 @@
 "use client";
 /** The left side of the inbox: the list, what is ticked in it, and the decision on those. */
 import { REVIEW_REQUESTS_MAX, type ReviewChoice } from "@redoubt/shared";
-import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useRouter } from "next/navigation";
 import { type ReactNode, useState } from "react";
 import { AsOf, useStale } from "@/live/as-of";
-import { useTRPC, useTRPCClient } from "@/live/trpc";
 import type { QuarantineGroup } from "@/live/types";
 import { formatCount, plural } from "@/text/format";
 import { Button } from "@/ui/button";
-import { useReason } from "../../shell/reason-field";
+import { useDialog } from "@/ui/forms/dialog-host";
 import { usePermission } from "../../shell/use-permission";
-import { choiceTitle, type Decided, type Deciding, DecisionDialog } from "../decision-dialog";
+import { choiceTitle, type Decided, DecisionDialog } from "../decision-dialog";
 import { holdRows } from "./held-rows";
 import { QueueList } from "./queue-list";
-import { newIn, type Selection, selectedIn, toggled, withGroups, without } from "./selection";
+import { newIn, type Selection, selectedIn, toggled, withGroups } from "./selection";
+import { Key, keys } from "../shortcuts";
 import type { Inbox } from "../use-inbox";
 
 const nothing: Selection = new Map();
-
-/** A ticked row may be far out of view when somebody else decides it, or when it expires. */
-function useSelection(): [Selection, (selection: Selection) => void] {
-  const [ticked, setTicked] = useState(nothing);
-  const [trpc, client] = [useTRPC(), useTRPCClient()];
-  const requestIds = [...ticked.keys()].slice(0, REVIEW_REQUESTS_MAX);
-  const { data: decided = [] } = useQuery({
-    queryKey: [[...trpc.quarantine.pathKey()[0], "decidedAmong"], requestIds],
-    queryFn: () => client.quarantine.decidedAmong.mutate({ requestIds }),
-    enabled: requestIds.length > 0,
-    placeholderData: keepPreviousData,
-    gcTime: 0,
-  });
-  return [without(ticked, decided), setTicked];
-}
 
 /** The rows as they were when the pointer moved over them. Scrolling on, or opening another request by key, ends that. */
 interface Frozen {
@@ -42,9 +26,8 @@ interface Frozen {
 }
 
 export function QueuePanel({ inbox, asOf, empty }: { inbox: Inbox; asOf: string; empty: ReactNode }) {
-  const { offset, shownId, data } = inbox;
+  const { offset, shownId, data, selected, select } = inbox;
   const mayDecide = usePermission("quarantine.confirm");
-  const [selected, select] = useSelection();
   const [frozen, setFrozen] = useState<Frozen | null>(null);
   const isFrozen = frozen?.offset === offset && frozen.shownId === shownId;
   const { rows, waiting } = holdRows(isFrozen ? frozen.rows : null, inbox.rows, data?.hasMore);
@@ -122,10 +105,8 @@ interface BulkDecisionProps {
   onSelect: (selection: Selection) => void;
 }
 
-/** The dialog outlives the selection, whose last row can be gone before the decision's reply arrives. */
 function BulkDecision({ inbox, undecided, selected, onSelect }: BulkDecisionProps) {
-  const [deciding, setDeciding] = useState<Deciding | null>(null);
-  const reason = useReason("bulk reason");
+  const openDialog = useDialog();
   const router = useRouter();
   const chosen = undecided.filter((group) => selectedIn(selected, group).length > 0);
   const later = chosen.reduce((sum, group) => sum + newIn(selected, group), 0);
@@ -141,41 +122,39 @@ function BulkDecision({ inbox, undecided, selected, onSelect }: BulkDecisionProp
       else advance(done);
     };
     const requestIds = [...selected.keys()].slice(0, REVIEW_REQUESTS_MAX);
-    setDeciding({ choice, requestIds, about: `Selected in the list.${left}${rest}`, onDone });
+    const deciding = { choice, requestIds, about: `Selected in the list.${left}${rest}`, onDone };
+    openDialog((close) => <DecisionDialog {...deciding} onClose={close} />);
   };
+  if (selected.size === 0) return null;
   return (
-    <>
-      {selected.size > 0 && (
-        <section
-          aria-label="Bulk decision"
-          className="flex shrink-0 flex-wrap items-center gap-2 border-line border-t bg-sunken p-3 max-lg:sticky max-lg:bottom-0"
-        >
-          <div className="flex w-full items-center gap-2">
-            <span className="mr-auto font-medium text-xs">{plural(selected.size, "request")} selected</span>
-            {later > 0 && (
-              <Button size="sm" onClick={() => onSelect(withGroups(selected, chosen))}>
-                Add {formatCount(later)} new
-              </Button>
-            )}
-            <Button size="sm" look="ghost" onClick={() => onSelect(nothing)}>
-              Select none
-            </Button>
-          </div>
-          {(["run", "unblock", "reject", "block"] as const)
-            .filter((choice) => choice !== "unblock" || mayUnblock)
-            .map((choice) => (
-              <Button
-                key={choice}
-                size="sm"
-                look={choice === "block" ? "danger" : "secondary"}
-                onClick={() => open(choice)}
-              >
-                {choiceTitle(choice, selected.size)}…
-              </Button>
-            ))}
-        </section>
-      )}
-      {deciding !== null && <DecisionDialog deciding={deciding} reason={reason} onClose={() => setDeciding(null)} />}
-    </>
+    <section
+      aria-label="Bulk decision"
+      className="flex shrink-0 flex-wrap items-center gap-2 border-line border-t bg-sunken p-3 max-lg:sticky max-lg:bottom-0"
+    >
+      <div className="flex w-full items-center gap-2">
+        <span className="mr-auto font-medium text-xs">{plural(selected.size, "request")} selected</span>
+        {later > 0 && (
+          <Button size="sm" onClick={() => onSelect(withGroups(selected, chosen))}>
+            Add {formatCount(later)} new
+          </Button>
+        )}
+        <Button size="sm" look="ghost" onClick={() => onSelect(nothing)}>
+          Select none
+        </Button>
+      </div>
+      {(["run", "unblock", "reject", "block"] as const)
+        .filter((choice) => choice !== "unblock" || mayUnblock)
+        .map((choice) => (
+          <Button
+            key={choice}
+            size="sm"
+            look={choice === "block" ? "danger" : "secondary"}
+            aria-keyshortcuts={keys[choice]}
+            onClick={() => open(choice)}
+          >
+            {choiceTitle(choice, selected.size)}… <Key name={keys[choice]} />
+          </Button>
+        ))}
+    </section>
   );
 }

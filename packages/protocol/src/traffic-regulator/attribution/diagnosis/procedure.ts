@@ -64,9 +64,9 @@ export function* diagnose(failure: Failure): Procedure {
     if (own.length > 0) return found("data", own);
     return hasHandler ? yield* prove(failure, other.passed, scope) : found("operation", state);
   }
-  const isProved =
-    !hasHandler || inputText === "{}" || (failure.hasWorked && (same.hasFailedAlike || other.hasFailedAlike));
-  if (isProved) return found("operation", state);
+  const failsAlike = inputText === "{}" || same.hasFailedAlike || other.hasFailedAlike;
+  const isProved = !hasHandler || inputText === "{}" || (failure.hasWorked && failsAlike);
+  if (isProved) return { ...found("operation", state), ...(failsAlike && { failsAlike }) };
   return found(other.isInconclusive ? "inconclusive" : "untested");
 }
 

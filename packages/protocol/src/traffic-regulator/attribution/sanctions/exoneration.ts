@@ -13,10 +13,11 @@ export function review(
   requestId: RequestId,
   state: MalformedEntry["review"],
   order: string,
+  runsAs?: RequestId,
 ): void {
   append(regulator, { kind: "reviewed", requestId, state, order });
   regulator.logs.review(requestId, state);
-  reportEvent(regulator, { kind: "quarantineChanged", requestId, state, order });
+  reportEvent(regulator, { kind: "quarantineChanged", requestId, state, order, ...(runsAs && { runsAs }) });
 }
 
 /** `by` names the administrator's command, or whatever else lifted the block. */

@@ -147,11 +147,13 @@ describe.each([
     const site = new Site(STRICT);
     site.call({ as: BOB });
     site.lie = () => true;
-    expectSpared(site, { as }, { cause: "operation" });
+    expectSpared(site, { as }, { cause: "operation", failsAlike: true });
   });
 
   test.each(["derived", "changed"])("for a failure without a handler: %s", (operation) => {
-    expectSpared(new Site(STRICT), { as, operation, text: "bad" }, { cause: "operation" });
+    const site = new Site(STRICT);
+    expectSpared(site, { as, operation, text: "bad" }, { cause: "operation" });
+    expect(evidenceOf(site)).not.toHaveProperty("diagnosis.failsAlike");
   });
 
   test.each([0, 1, 2])("when server %i makes the ordinary input pass on poisoned data", (index) => {
