@@ -14,7 +14,7 @@ export type {
 export type { ApiTokenRow } from "./manager/api-tokens.ts";
 export type { AttributionRow } from "./manager/attributions.ts";
 export type { AuditResult, AuditRowWithResult, AuditSearch } from "./manager/audit.ts";
-export type { AuditRow } from "./manager/audit-chain.ts";
+export { auditHash, type AuditRow } from "./manager/audit-chain.ts";
 export * from "./manager/clients.ts";
 export * from "./manager/degrees.ts";
 export * from "./manager/failures.ts";

@@ -6,9 +6,9 @@ export {
   type Messenger,
   messengerRequest,
   plainMessage,
-  shownAddress,
 } from "./chat/messengers.ts";
 export { sendToMessenger } from "./chat/send-to-messenger.ts";
+export { addressHint, replyCode, shownAddress, withoutToken } from "./disclosure.ts";
 export { isTemporary, reasonIn, sendJson, TOO_MANY_REQUESTS } from "./http/send-json.ts";
 export type { Layout } from "./layout.ts";
 export { clientNameOf } from "./mail/client-name.ts";

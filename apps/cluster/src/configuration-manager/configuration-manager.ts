@@ -28,6 +28,7 @@ import { ConsoleSessions } from "./access/people/sessions.ts";
 import { SingleSignOnProvider } from "./access/people/single-sign-on.ts";
 import { Grants } from "./access/staff/grants.ts";
 import { ApiTokens } from "./access/tokens/api-tokens.ts";
+import { subjectNames } from "./audit-names-wiring.ts";
 import { candidateAlerts, subscriberAccounts } from "./alerts-wiring.ts";
 import { startAdministrationServer } from "./api/server.ts";
 import { bundleUpload } from "./application/versions/procedures.ts";
@@ -230,6 +231,7 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   const singleSignOn = new SingleSignOnProvider({ secretsFolder: layout.secrets, console: consoleAddress });
   const parts = { audit, tokens, people, singleSignOn, ...reviewersOf(manager, { audit, tokens, people }) };
   const router = administrationRouter(manager, parts);
+  audit.nameSubjects(subjectNames(router, { audit, pseudonyms: manager.pseudonyms }));
   const logInAudit = new LogInAudit({
     events: () => sessions.events,
     listen: (listener) => sessions.listen(listener),
@@ -281,6 +283,7 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
     consoleOrigin: () => consoleAddress.url,
   });
   await opened;
+  audit.redact().catch((error: unknown) => log.error({ error: String(error) }, "the audit log could not be redacted"));
   logInAudit.start();
   server.regularly(parts.poll, NOTICES_MS);
   manager.joining.start(audit);

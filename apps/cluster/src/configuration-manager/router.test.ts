@@ -229,7 +229,7 @@ describe("replay", () => {
 describe("subscriptions", () => {
   it("hides other people's subscriptions from everybody but administrators", async () => {
     const owners: (string | null)[] = [];
-    const subscriptions = async (owner: string | null) => {
+    const subscriptions = async ({ owner }: { owner: string | null }) => {
       owners.push(owner);
       return [];
     };

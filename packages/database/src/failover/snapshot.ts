@@ -19,6 +19,8 @@ interface Table {
 
 const NEWEST_MAX = 100;
 const PASSWORD_LINK = "id LIKE '%/by/%'";
+/** It is also read before the migration that adds the column. */
+const NOT_REMOVED = "to_jsonb(t)->>'removedAt' IS NULL";
 /** Positions in the feed and in the regulator's events belong to the rows that the database has. */
 const CURSORS = "'regulator.facts', 'alerts.through', 'approvals.notices'";
 
@@ -29,7 +31,7 @@ const TABLES: Readonly<Record<string, readonly Table[]>> = {
     { name: "DegreePlan", key: "id", newestBy: "startedAt" },
     { name: "Client", key: "id", omitted: ["lastSeenAt"] },
     { name: "ApiToken", key: "name", omitted: ["lastUsedAt"] },
-    { name: "AlertSubscription", key: "id", omitted: ["flaggedAt", "flaggedBecause"] },
+    { name: "AlertSubscription", key: "id", where: NOT_REMOVED, omitted: ["flaggedAt", "flaggedBecause", "removedAt"] },
     { name: "ScreeningRule", key: "id", omitted: ["hits", "errors", "counted", "lastHitAt"] },
     { name: "ScreeningRuleChange", key: "id", newestBy: "at" },
     { name: "ClusterSetting", key: "key", where: `key NOT LIKE 'document:%' AND key NOT IN (${CURSORS})` },

@@ -37,12 +37,19 @@ export function auditHash(row: Omit<AuditRow, "hash">): Uint8Array<ArrayBuffer> 
   return new Uint8Array(createHash("sha256").update(writer.finish()).digest());
 }
 
-/** Why the row does not continue the chain that ends with `previous`; undefined when it does. */
-export function auditFault(previous: Pick<AuditRow, "sequence" | "hash">, row: AuditRow): string | undefined {
+/**
+ * Why the row does not continue the chain that ends with `previous`; undefined when it does.
+ * @param contentHash what its fields must hash to. A redacted entry keeps its place in the chain by its former hash.
+ */
+export function auditFault(
+  previous: Pick<AuditRow, "sequence" | "hash">,
+  row: AuditRow,
+  contentHash: Uint8Array = row.hash,
+): string | undefined {
   const expected = previous.sequence + 1n;
   if (row.sequence !== expected) return `entry ${expected} is missing`;
   if (!isEqual(row.previousHash, previous.hash)) return `entry ${expected} does not follow entry ${previous.sequence}`;
-  if (!isEqual(row.hash, auditHash(row))) return `entry ${expected} was changed after it was written`;
+  if (!isEqual(contentHash, auditHash(row))) return `entry ${expected} was changed after it was written`;
   return undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
  * The audit log of administrators' actions. Each entry is hash-chained to the previous one (I12), and the log can only
- * be appended to and verified. Truncation leaves a valid chain, so to detect it, keep a head elsewhere and pass it to
+ * be appended to, redacted and verified. Truncation leaves a valid chain, so to detect it, keep a head elsewhere and pass it to
  * `verify`.
  */
 import type { AuditResult, Prisma } from "../generated/manager/client.ts";
@@ -71,41 +71,66 @@ function whereOf({ text, actor, action, outcome, from, to }: AuditSearch): Prism
   };
 }
 
+/** Gets the strings as stored. */
+type Seal = (stored: Omit<AuditResult, "seal">) => Uint8Array;
+/** The hash of an entry's fields after an authentic redaction; undefined if there was none. */
+type RedactedHash = (sequence: bigint) => Promise<Uint8Array | undefined>;
+
+async function appendIn(transaction: Prisma.TransactionClient, input: AuditEntryInput): Promise<AuditRow> {
+  await lockForTransaction(transaction, "audit");
+  const last = await transaction.auditEntry.findFirst({ orderBy: { sequence: "desc" } });
+  const unhashed = {
+    sequence: (last?.sequence ?? 0n) + 1n,
+    at: input.at,
+    actor: storableText(input.actor, indexedLengthMax),
+    role: storableText(input.role),
+    via: storableText(input.via),
+    action: storableText(input.action),
+    subject: storableText(input.subject, indexedLengthMax),
+    reason: input.reason === null ? null : storableText(input.reason),
+    detail: storableText(input.detail),
+    previousHash: last?.hash ?? emptyHash,
+  };
+  return transaction.auditEntry.create({ data: { ...unhashed, hash: auditHash(unhashed) } });
+}
+
+async function setResultIn(client: Prisma.TransactionClient, result: Omit<AuditResult, "seal">, seal: Seal) {
+  const { sequence, summary, error } = result;
+  const stored = {
+    ...result,
+    summary: storableText(summary, resultLengthMax),
+    error: error && storableText(error, resultLengthMax),
+  };
+  const data = { ...stored, seal: new Uint8Array(seal(stored)) };
+  await client.auditResult.upsert({ where: { sequence }, create: data, update: data });
+}
+
 export class AuditRepository extends Repository {
   /** Resolves when the entry is durable; on an error the action it records must not happen. */
-  async append(input: AuditEntryInput): Promise<AuditRow> {
-    return this.client.$transaction(async (transaction) => {
-      await lockForTransaction(transaction, "audit");
-      const last = await transaction.auditEntry.findFirst({ orderBy: { sequence: "desc" } });
-      const unhashed = {
-        sequence: (last?.sequence ?? 0n) + 1n,
-        at: input.at,
-        actor: storableText(input.actor, indexedLengthMax),
-        role: storableText(input.role),
-        via: storableText(input.via),
-        action: storableText(input.action),
-        subject: storableText(input.subject, indexedLengthMax),
-        reason: input.reason === null ? null : storableText(input.reason),
-        detail: storableText(input.detail),
-        previousHash: last?.hash ?? emptyHash,
-      };
-      return transaction.auditEntry.create({ data: { ...unhashed, hash: auditHash(unhashed) } });
-    });
+  append(input: AuditEntryInput): Promise<AuditRow> {
+    return this.client.$transaction((transaction) => appendIn(transaction, input));
   }
 
-  /** Records or replaces the outcome of an entry's action. `seal` gets the strings as stored. */
-  async setResult(
-    result: Omit<AuditResult, "seal">,
-    seal: (stored: Omit<AuditResult, "seal">) => Uint8Array,
+  /** Records or replaces the outcome of an entry's action. */
+  setResult(result: Omit<AuditResult, "seal">, seal: Seal): Promise<void> {
+    return setResultIn(this.client, result, seal);
+  }
+
+  /** Replaces the subjects, details and results of these entries, together with appending the entry that vouches for it. */
+  async redact(
+    rows: readonly AuditRowWithResult[],
+    { summary, ...input }: AuditEntryInput & { readonly summary: string },
+    sealOf: (entry: AuditRow) => Seal,
   ): Promise<void> {
-    const { sequence, summary, error } = result;
-    const stored = {
-      ...result,
-      summary: storableText(summary, resultLengthMax),
-      error: error && storableText(error, resultLengthMax),
-    };
-    const data = { ...stored, seal: new Uint8Array(seal(stored)) };
-    await this.client.auditResult.upsert({ where: { sequence }, create: data, update: data });
+    await this.client.$transaction(async (transaction) => {
+      for (const { sequence, subject, detail, result } of rows) {
+        await transaction.auditEntry.update({ where: { sequence }, data: { subject, detail } });
+        if (result) await transaction.auditResult.update({ where: { sequence }, data: result });
+      }
+      const entry = await appendIn(transaction, input);
+      const result = { sequence: entry.sequence, outcome: "succeeded", summary, error: null };
+      await setResultIn(transaction, result, sealOf(entry));
+    });
   }
 
   /** Newest first, older than `before` when given. */
@@ -132,20 +157,20 @@ export class AuditRepository extends Repository {
   }
 
   /** Checks every entry from the first, and that the chain still holds `known`, a head seen earlier. */
-  verify(known?: AuditHead): Promise<AuditVerification> {
-    return this.#follow(beginning, known);
+  verify(known?: AuditHead, redacted?: RedactedHash): Promise<AuditVerification> {
+    return this.#follow(beginning, redacted, known);
   }
 
   /** The current head if the chain extends the earlier head `known`; otherwise undefined. */
-  async endAfter(known: AuditHead = beginning): Promise<AuditHead | undefined> {
+  async endAfter(known: AuditHead = beginning, redacted?: RedactedHash): Promise<AuditHead | undefined> {
     const { sequence, hash } = known;
     const row = sequence === 0n ? beginning : await this.client.auditEntry.findUnique({ where: { sequence } });
     if (row === null || !isEqual(row.hash, hash)) return undefined;
-    const { intact, head } = await this.#follow(row);
+    const { intact, head } = await this.#follow(row, redacted);
     return intact ? head : undefined;
   }
 
-  async #follow(from: Link, known?: AuditHead): Promise<AuditVerification> {
+  async #follow(from: Link, redacted?: RedactedHash, known?: AuditHead): Promise<AuditVerification> {
     let previous = from;
     for (;;) {
       const rows = await this.client.auditEntry.findMany({
@@ -154,7 +179,8 @@ export class AuditRepository extends Repository {
         take: pageSize,
       });
       for (const row of rows) {
-        const fault = auditFault(previous, row) ?? headFault(row, known);
+        const broken = auditFault(previous, row) && auditFault(previous, row, await redacted?.(row.sequence));
+        const fault = broken ?? headFault(row, known);
         if (fault !== undefined) return bad(previous, fault);
         previous = row;
       }

@@ -171,7 +171,8 @@ describe("the outbox", () => {
     expect((await managers.store.subscriptions.active()).map(({ id }) => id)).toEqual(["subscription-1"]);
     await managers.store.subscriptions.flag("subscription-1", "550 no such user", at);
     expect(await managers.store.subscriptions.active()).toMatchObject([{ flaggedAt: at }]);
-    expect(await managers.store.subscriptions.remove("subscription-1")).toBe(true);
-    expect(await managers.store.outbox.list({ owner: "ada", limit: 1 })).toEqual([]);
+    await managers.store.subscriptions.remove("subscription-1", "", at);
+    expect(await managers.store.subscriptions.get("subscription-1")).toBeNull();
+    expect(await managers.store.subscriptions.active()).toEqual([]);
   });
 });

@@ -123,18 +123,4 @@ export class IncidentGroupRepository extends Repository {
     });
     return count === 1;
   }
-
-  /**
-   * What to do with an escalation that became due at `dueAt`. It is sent if nobody has acknowledged the incident and the
-   * problem has been present since then. It waits while an incident that was resolved earlier may still reopen, so that a
-   * flapping server is escalated at its next failure.
-   */
-  async escalation(id: bigint, dueAt: Date): Promise<"send" | "wait" | "drop"> {
-    const row = await this.client.incidentGroup.findFirst({
-      where: { id, acknowledgedAt: null, ...notFinished },
-      select: { closedAt: true },
-    });
-    if (row === null) return "drop";
-    return row.closedAt === null || row.closedAt > dueAt ? "send" : "wait";
-  }
 }

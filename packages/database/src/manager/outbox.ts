@@ -24,11 +24,20 @@ export interface NewDelivery {
 
 export type ClaimedDelivery = AlertDelivery & { readonly subscription: AlertSubscription };
 
-export type LatestDelivery = Pick<AlertDelivery, "id" | "subscriptionId" | "state" | "createdAt" | "sentAt"> & {
-  readonly stage: string | null;
+/** A message about an incident, without its text. */
+export type IncidentDelivery = Pick<
+  AlertDelivery,
+  "id" | "subscriptionId" | "state" | "lastReply" | "createdAt" | "nextAttemptAt" | "sentAt"
+> & {
+  readonly incidentId: bigint;
+  readonly incident: unknown;
+  readonly basis: unknown;
   /** 0 for a message that is no repeat. */
   readonly repeat: number;
 };
+
+/** Begins the last reply of a message whose attempts ended because it was no longer wanted. */
+export const NOT_RETRIED = "not retried: ";
 
 export type DeliveryOutcome =
   | { readonly kind: "sent"; readonly reply: string }
@@ -75,6 +84,11 @@ const heads = Prisma.sql`
 const LOGGED_MAX = 100;
 
 const ofOpenIncident = Prisma.sql`"incidentId" IN (SELECT "id" FROM "IncidentGroup" WHERE "closedAt" IS NULL)`;
+
+/** For a subscription that is named `other` in the query. */
+const hasAddress = ({ channel, address }: Pick<AlertSubscription, "channel" | "address">) => Prisma.sql`
+  other."channel" = ${channel}
+  AND (other."address" = ${address} OR other."channel" = 'email' AND lower(other."address") = lower(${address}))`;
 
 export class OutboxRepository {
   readonly #client: PrismaClient;
@@ -182,13 +196,30 @@ export class OutboxRepository {
     });
   }
 
-  /** The last message about an incident to each subscription. */
-  latestAbout(incidentId: bigint): Promise<LatestDelivery[]> {
-    return this.#client.$queryRaw<LatestDelivery[]>`
-      SELECT DISTINCT ON ("subscriptionId") "id", "subscriptionId", "state", "createdAt", "sentAt",
-             "message"->'incident'->>'stage' AS "stage", coalesce(("message"->>'repeat')::int, 0) AS "repeat"
-        FROM "AlertDelivery" WHERE "incidentId" = ${incidentId}
-       ORDER BY "subscriptionId", ${stage} DESC, "repeat" DESC, "createdAt" DESC`;
+  /** The messages about these incidents, or those to one address, in their order. Removed subscriptions are left out. */
+  aboutIncidents(
+    ids: readonly bigint[],
+    to?: Pick<AlertSubscription, "channel" | "address">,
+  ): Promise<IncidentDelivery[]> {
+    return this.#client.$queryRaw<IncidentDelivery[]>`
+      SELECT delivery."id", "subscriptionId", "incidentId", "state", "lastReply", delivery."createdAt", "nextAttemptAt", "sentAt",
+             ("message"->'incident') - 'causes' AS "incident", "message"->'basis' AS "basis",
+             coalesce(("message"->>'repeat')::int, 0) AS "repeat"
+        FROM "AlertDelivery" AS delivery JOIN "AlertSubscription" AS other ON other."id" = "subscriptionId"
+       WHERE "incidentId" = ANY(${ids.map(String)}::bigint[]) AND "removedAt" IS NULL AND ${to ? hasAddress(to) : Prisma.sql`true`}
+       ORDER BY ${stage}, delivery."createdAt", "repeat"`;
+  }
+
+  /** Brings messages forward that have not been attempted. */
+  async hasten(ids: readonly string[], at: Date): Promise<void> {
+    const where = { id: { in: [...ids] }, state: "queued", lastReply: null, nextAttemptAt: { gt: at } };
+    await this.#client.alertDelivery.updateMany({ where, data: { nextAttemptAt: at } });
+  }
+
+  /** Replaces the content of a delivery claimed by `by`. */
+  async rewrite(id: string, by: string, message: { readonly subject: string }): Promise<void> {
+    const data = { subject: storableText(message.subject), message: storableJson(message) };
+    await this.#client.alertDelivery.updateMany({ where: { id, claimedBy: by }, data });
   }
 
   /**
@@ -196,12 +227,11 @@ export class OutboxRepository {
    * @param copyReply marks the deliveries that count as sent only for this reason
    */
   async wasSentToAddress({ subscription, dedupeKey }: ClaimedDelivery, copyReply: string): Promise<boolean> {
-    const { id, channel, address } = subscription;
+    const { id } = subscription;
     const rows = await this.#client.$queryRaw<unknown[]>`
       SELECT 1 FROM "AlertSubscription" AS other
         JOIN "AlertDelivery" AS copy ON copy."dedupeKey" = other."id" || ${dedupeKey.slice(id.length)}
-       WHERE other."id" <> ${id} AND other."channel" = ${channel} AND copy."state" = 'sent' AND copy."lastReply" <> ${copyReply}
-         AND (other."address" = ${address} OR other."channel" = 'email' AND lower(other."address") = lower(${address}))
+       WHERE other."id" <> ${id} AND ${hasAddress(subscription)} AND copy."state" = 'sent' AND copy."lastReply" <> ${copyReply}
        LIMIT 1`;
     return rows.length > 0;
   }
@@ -227,12 +257,6 @@ export class OutboxRepository {
   /** Deletes a delivery claimed by `by` that is no longer needed. */
   async drop(id: string, by: string): Promise<void> {
     await this.#client.alertDelivery.deleteMany({ where: { id, claimedBy: by } });
-  }
-
-  /** Whether a message about this incident was sent, or is being sent, to the subscription. */
-  async wasReported(subscriptionId: string, incidentId: bigint): Promise<boolean> {
-    const where = { subscriptionId, incidentId, attemptLog: { not: [] } };
-    return (await this.#client.alertDelivery.count({ where })) > 0;
   }
 
   /** When the next delivery is due or a claim expires; null when nothing is queued. */

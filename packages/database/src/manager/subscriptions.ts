@@ -1,7 +1,7 @@
 /** Alert subscriptions. An address receives only its confirmation code until it has been confirmed with that code. */
 import type { FeedEventKind, FeedSeverity } from "@redoubt/shared";
 import type { AlertSubscription } from "../generated/manager/client.ts";
-import { deliveryRow, type NewDelivery } from "./outbox.ts";
+import { deliveryRow, type NewDelivery, NOT_RETRIED } from "./outbox.ts";
 import { Repository } from "./repository.ts";
 import { storableText } from "./storable.ts";
 
@@ -33,12 +33,12 @@ export class SubscriptionRepository extends Repository {
 
   /** Of one owner, or of everybody when `owner` is null; oldest first. */
   async list(owner: string | null): Promise<AlertSubscription[]> {
-    const where = owner === null ? {} : { owner };
+    const where = { removedAt: null, ...(owner !== null && { owner }) };
     return this.client.alertSubscription.findMany({ where, orderBy: [{ createdAt: "asc" }, { id: "asc" }] });
   }
 
   async get(id: string): Promise<AlertSubscription | null> {
-    return this.client.alertSubscription.findUnique({ where: { id } });
+    return this.client.alertSubscription.findUnique({ where: { id, removedAt: null } });
   }
 
   /** All verified subscriptions. Flagged ones are included, because only a successful delivery clears the flag. */
@@ -86,8 +86,15 @@ export class SubscriptionRepository extends Repository {
     return rows.map(({ createdAt }) => createdAt);
   }
 
+  /** The messages so far stay on record for the former owners. */
   async setOwner(ids: readonly string[], owner: string): Promise<void> {
-    await this.client.alertSubscription.updateMany({ where: { id: { in: [...ids] } }, data: { owner } });
+    await this.client.$transaction([
+      this.client.$executeRaw`
+        UPDATE "AlertDelivery" SET "formerOwner" = subscription."owner" FROM "AlertSubscription" AS subscription
+         WHERE subscription."id" = "subscriptionId" AND subscription."id" = ANY(${[...ids]})
+           AND "state" IN ('sent', 'failed') AND "formerOwner" IS NULL`,
+      this.client.alertSubscription.updateMany({ where: { id: { in: [...ids] } }, data: { owner } }),
+    ]);
   }
 
   /** Records that deliveries to the address fail, with the latest reason and the time of the first. False if it is gone. */
@@ -95,7 +102,7 @@ export class SubscriptionRepository extends Repository {
     const count = await this.client.$executeRaw`
       UPDATE "AlertSubscription" SET "flaggedBecause" = ${storableText(because)},
              "flaggedAt" = coalesce("flaggedAt", to_timestamp(${at.getTime()} / 1000.0))
-       WHERE "id" = ${id}`;
+       WHERE "id" = ${id} AND "removedAt" IS NULL`;
     return count > 0;
   }
 
@@ -116,8 +123,24 @@ export class SubscriptionRepository extends Repository {
     await this.client.alertSubscription.updateMany({ where: { id }, data });
   }
 
-  /** With its deliveries. False when there is none. */
-  async remove(id: string): Promise<boolean> {
-    return (await this.client.alertSubscription.deleteMany({ where: { id } })).count === 1;
+  /**
+   * The alerts that were sent or attempted stay on record.
+   * @param address what the record shows from now on
+   */
+  async remove(id: string, address: string, at: Date): Promise<void> {
+    const { alertDelivery, alertSubscription } = this.client;
+    const unattempted = { state: "queued", attemptLog: { equals: [] } };
+    await this.client.$transaction([
+      alertDelivery.deleteMany({ where: { subscriptionId: id, OR: [{ purpose: { not: "event" } }, unattempted] } }),
+      alertDelivery.updateMany({
+        where: { subscriptionId: id, state: "queued" },
+        data: { state: "failed", lastReply: `${NOT_RETRIED}the subscription was removed` },
+      }),
+      alertSubscription.updateMany({
+        where: { id },
+        data: { removedAt: at, address, verifiedAt: null, verificationCodeHash: null, flaggedBecause: null },
+      }),
+      alertSubscription.deleteMany({ where: { id, deliveries: { none: {} } } }),
+    ]);
   }
 }

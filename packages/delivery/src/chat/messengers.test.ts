@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { openHttpReceiver } from "../../../../tooling/test/http-receiver.ts";
-import { addressProblem, MESSENGERS, type Messenger, messengerRequest, shownAddress } from "./messengers.ts";
+import { addressProblem, MESSENGERS, type Messenger, messengerRequest } from "./messengers.ts";
 import { sendToMessenger } from "./send-to-messenger.ts";
 
 const LINK = "http://127.0.0.1:7401/quarantine/ab12";
@@ -119,11 +119,5 @@ describe("an address", () => {
   ] as const)("of %s may be %s", (messenger, address, url) => {
     expect(addressProblem(messenger, address)).toBeUndefined();
     expect(messengerRequest(messenger, address, alert("Down")).url).toBe(url);
-  });
-
-  test("is redacted when shown", () => {
-    expect(shownAddress("slack", ADDRESS.slack)).toBe("hooks.slack.com/…cret");
-    expect(shownAddress("alertmanager", "https://ada:pw@example.org/am")).toBe("https://…@example.org/am");
-    expect(shownAddress("email", "a@example.org")).toBe("a@example.org");
   });
 });

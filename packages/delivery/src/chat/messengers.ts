@@ -184,12 +184,3 @@ export function messengerRequest(messenger: Messenger, address: string, alert: M
       return matrixRequest(address, alert.id, text);
   }
 }
-
-/** Redacts an address. A messenger's whole URL is secret, so only its host and last characters are shown. */
-export function shownAddress(channel: string, address: string): string {
-  if (!/^https?:/i.test(address) || !URL.canParse(address)) return address;
-  const url = new URL(address);
-  if ((MESSENGERS as readonly string[]).includes(channel)) return `${url.host}/…${address.slice(-4)}`;
-  if (url.username === "" && url.password === "") return address;
-  return `${url.protocol}//…@${url.host}${url.pathname}${url.search}`;
-}

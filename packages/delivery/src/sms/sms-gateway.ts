@@ -36,7 +36,7 @@ export const smsSettingsSchema = z
     path: ["url"],
     message: "expected credentials in the URL or in the header, not in both",
   })
-  // The URL is shown and audited; the header is not.
+  // The URL is shown to administrators; the header is not.
   .overwrite((settings) => {
     const authorization = URL.canParse(settings.url) ? basicAuthorization(new URL(settings.url)) : undefined;
     if (authorization === undefined) return settings;

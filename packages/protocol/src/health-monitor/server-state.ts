@@ -28,10 +28,15 @@ export interface ServerVerdict {
 /** A process that has not reported by then will not get ready by itself. */
 const START_LIMIT_MS = 60_000;
 
+/** The `stoppedBy` of a stop that stands for a crash, and so raises the alert of one. */
+export const SIMULATED_CRASH = "the tour";
+
 export function judgeServer({ report, stoppedBy, discarded, health, runningMs }: ServerEvidence): ServerVerdict {
   if (report === undefined) return { state: "unknown", cause: "its node agent has not reported yet" };
   if (report.state === "exited")
     return { state: "down", cause: `its process ended: ${report.lastExit?.cause ?? "cause unknown"}` };
+  if (report.state === "stopped" && stoppedBy === SIMULATED_CRASH)
+    return { state: "down", cause: `its process ended: killed by ${SIMULATED_CRASH}` };
   if (report.state === "stopped") return { state: "down", cause: `stopped by ${stoppedBy ?? "an administrator"}` };
   if (report.state === "isolated")
     return {

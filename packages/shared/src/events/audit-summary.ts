@@ -88,10 +88,13 @@ const PHRASES: Readonly<Record<string, string>> = {
   "state.value": "Read the value of %",
   "subscriptions.add": "Subscribe %",
   "subscriptions.handOver": "Hand subscriptions over to %",
+  "subscriptions.pause": "Pause subscription %",
   "subscriptions.remove": "Remove subscription %",
   "subscriptions.resendCode": "Send a new code to subscription %",
+  "subscriptions.resume": "Resume subscription %",
   "subscriptions.testSend": "Send a test alert to subscription %",
   "subscriptions.unsubscribe": "Unsubscribe %",
+  "subscriptions.update": "Edit subscription %",
   "subscriptions.verify": "Verify subscription %",
   "tokens.create": "Create API token %",
   "tokens.revoke": "Revoke API token %",
@@ -110,7 +113,13 @@ function newValueOf(action: string, detail: string): string {
   return "";
 }
 
-export function auditSummary(entry: { action: string; subject: string; detail?: string }): string {
+export function auditSummary(entry: {
+  action: string;
+  subject: string;
+  detail?: string;
+  summary?: string | undefined;
+}): string {
+  if (entry.summary !== undefined) return entry.summary;
   const { action, subject, detail = "{}" } = entry;
   const short = /^[0-9a-f]{64}$/.test(subject) ? subject.slice(0, 12) : subject;
   const phrase = Object.hasOwn(PHRASES, action) ? PHRASES[action] : undefined;

@@ -279,6 +279,7 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     actor: name,
     action: name,
     subject: name,
+    summary: z.string().max(500).optional(),
   }),
 ]);
 export type FeedEvent = z.infer<typeof feedEventSchema>;

@@ -110,6 +110,17 @@ export function registerSubscription(parent: Command): void {
   withSettings(command("edit <id>", "change a subscription; a new address gets a new ID and must be verified")).action(
     update,
   );
+  withCommonOptions(command("pause <id>", "send no alerts for a while, or until it is resumed"))
+    .option("--for <duration>", "resume after this time, such as 8h or 14d", duration)
+    .addOption(new Option("--until <time>", "resume at this time, such as 2026-01-31T22:00:00Z").conflicts("for"))
+    .action(async (subscriptionId: string, options: CommonOptions & { for?: number; until?: string }) => {
+      const until = options.for === undefined ? options.until : new Date(Date.now() + options.for).toISOString();
+      show(await administer(options.data, (api) => api.subscriptions.pause.mutate({ subscriptionId, until })), options);
+    });
+  withCommonOptions(command("resume <id>", "end a pause; open incidents that it has missed are sent")).action(
+    async (subscriptionId: string, options: CommonOptions) =>
+      show(await administer(options.data, (api) => api.subscriptions.resume.mutate({ subscriptionId })), options),
+  );
   withCommonOptions(command("test <id>", "send a test alert; exits with 1 unless it is accepted")).action(test);
   withCommonOptions(command("remove <id>", "delete a subscription")).action(remove);
   withCommonOptions(
@@ -122,8 +133,9 @@ export function registerSubscription(parent: Command): void {
   ).action(deliveries);
 }
 
-function stateOf({ isPaused, state, flaggedBecause }: Subscription): string {
-  if (isPaused) return "paused: its owner is disabled";
+function stateOf({ isOwnerDisabled, pause, state, flaggedBecause }: Subscription): string {
+  if (isOwnerDisabled) return "paused: its owner is disabled";
+  if (pause) return `paused until ${pause.until ?? "it is resumed"}`;
   return state === "flagged" ? `failing: ${flaggedBecause}` : state;
 }
 
@@ -138,8 +150,7 @@ function printSubscriptions(all: readonly Subscription[]): void {
       each.minimumSeverity,
       each.afterMinutes === 0 ? "–" : `${each.afterMinutes} min`,
       each.repeatMinutes ? `${each.repeatMinutes} min` : "–",
-      // A manager of an earlier release sends no topics.
-      each.kinds.join(", ") || each.topics?.join(", ") || "incidents",
+      each.kinds.join(", ") || each.topics.join(", ") || "incidents",
       stateOf(each),
     ]),
   );

@@ -57,8 +57,8 @@ export function completionOf(thrown: unknown): AuditCompletion {
 
 /** What the router records before it lets a change take effect (I12). */
 export interface AuditRecord {
-  /** `role` is empty for a refused login. */
-  actor: Omit<Actor, "role"> & { role: Role | "" };
+  /** `role` is empty for a refused login, and for the holder of an unsubscribe link. */
+  actor: { name: string; role: Role | ""; via: Actor["via"] | "link" };
   action: string;
   subject: string;
   reason: string | null;

@@ -28,7 +28,7 @@ export function AuditTable({ entries }: { entries: readonly AuditEntry[] }) {
               {inert(entry.actor)}
               <span className="block text-2xs text-ink-faint leading-[14px]">
                 {entry.role === "" ? "" : `${entry.role}, `}
-                {{ local: "command line", console: "console", token: "API token" }[entry.via]}
+                {{ local: "command line", console: "console", token: "API token", link: "unsubscribe link" }[entry.via]}
               </span>
             </Cell>
             <RowHeader className="min-w-56 max-w-md break-words" title={inert(entry.detail)}>

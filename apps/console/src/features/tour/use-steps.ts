@@ -75,7 +75,11 @@ export function useSteps({ done, hasTraffic }: TourState): { steps: Step[]; prob
       : { title: "Start sample traffic", hint: "Ten requests a second, as from a shop.", ...stepOf("traffic", start) },
     { title: "Send the exploit", hint: "It takes over a server and forges money.", ...stepOf("exploit", exploit) },
     { title: "Hold a large transfer", hint: "A rule stops it until you release it.", ...stepOf("hold", hold) },
-    { title: "Crash a replica", hint: "It is down for 20 s, and service goes on.", ...stepOf("crash", crash) },
+    {
+      title: "Crash a replica",
+      hint: "It is down for 20 s and raises an alert. Service goes on.",
+      ...stepOf("crash", crash),
+    },
     growth.step,
   ];
   const [latest] = [start, stop, exploit, hold, crash, ...growth.calls].sort((a, b) => b.submittedAt - a.submittedAt);

@@ -28,6 +28,8 @@ export interface Headline {
   readonly topics?: readonly AlertTopic[];
   /** The node that is down, or whose server is. Maintenance of that node suppresses the alert. */
   readonly away?: string;
+  /** The client that attacks. Each one is news. */
+  readonly sender?: string;
   /** The node whose failure would be enough to explain it. */
   readonly symptomOf?: string;
 }
@@ -38,6 +40,15 @@ export interface Finding {
   readonly severity: FeedSeverity;
   /** Servers, nodes, clients and operations that it is about. */
   readonly subjects: readonly string[];
+  /** When it was found or, after a wait, announced (ms since 1970). Delays count from then. */
+  readonly sinceMs?: number;
+}
+
+/** What somebody has been notified of. */
+export interface Told {
+  readonly severity: FeedSeverity;
+  readonly asks: boolean;
+  readonly senders?: readonly string[];
 }
 
 export interface GroupCause {
@@ -81,7 +92,7 @@ export interface IncidentGroup {
   /** The message waits for a silence to end. */
   isSilenced: boolean;
   /** What subscribers were last notified of; null: nothing yet. */
-  told: { severity: FeedSeverity; asks: boolean } | null;
+  told: Told | null;
   /** When the problem ended: the end of the incident on every page and in every message. Cleared if it recurs before `overAtMs`. */
   resolvedAtMs?: number | null;
   /** When the last message is sent, unless something more happens. The delay makes a flapping server one incident. */

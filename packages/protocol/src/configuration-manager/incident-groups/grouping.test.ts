@@ -48,14 +48,14 @@ describe("an attack", () => {
     expect(told.at(70, decide("confirmed", "b")).pass(71).stages).toEqual(["opened", "over"]);
   });
 
-  test("with one payload from four clients is one message, and one more when all four are decided", () => {
+  test("with one payload from four clients is one incident, resolved when all four are decided", () => {
     const digits = ["a", "b", "c", "d"];
     const told = new Reported();
     for (const [index, digit] of digits.entries())
       told.at(index * 20 * MINUTE, { ...quarantine(digit, `client-${digit}`), payloadKey: "f".repeat(64) } as FeedFact);
-    expect(told.pass(90 * MINUTE).stages).toEqual(["opened"]);
+    expect(told.pass(90 * MINUTE).stages).toEqual(["opened", "worse", "worse", "worse"]);
     told.at(91 * MINUTE, ...digits.map((digit) => decide("confirmed", digit)));
-    expect(told.pass(92 * MINUTE).stages).toEqual(["opened", "over"]);
+    expect(told.pass(92 * MINUTE).stages.slice(4)).toEqual(["over"]);
   });
 
   test("by another client, or much later, is a separate incident", () => {

@@ -1,13 +1,24 @@
 /**
- * Groups feed events into incidents and decides when to notify: once when an incident opens, again only when it escalates, and once
- * when it is resolved. An event joins the incident that has one of its threads. An incident that nobody was notified of yet is merged
+ * Groups feed events into incidents and decides when to notify: once when an incident opens, again when it escalates or another attacker
+ * joins, and once when it is resolved. An event joins the incident that has one of its threads. An incident that nobody was notified of yet is merged
  * into the one it turns out to belong to.
  *
  * Pure: it has no clock. Time comes with events and with `pass`, and the same events in the same order give the same incidents.
  */
 import type { FeedEvent } from "@redoubt/shared";
-import { addFindings, highest, mainFindings, rank, type Silence, silencedUntil, unreported } from "./findings.ts";
-import { type GroupNotice, type IncidentGroup, type NoticeStage, requestsOf } from "./group.ts";
+import {
+  addFindings,
+  findingsOf,
+  highest,
+  isNews,
+  mainFindings,
+  newsOf,
+  rank,
+  type Silence,
+  silencedUntil,
+  unreported,
+} from "./findings.ts";
+import { type Finding, type GroupNotice, type IncidentGroup, type NoticeStage, requestsOf } from "./group.ts";
 import { SERVER_DOWN_WEIGHT, type Signal, signalOf } from "./signals.ts";
 
 const CAUSES_MAX = 50;
@@ -49,7 +60,7 @@ export class IncidentGrouping {
     for (const group of this.#open) {
       if (group.tellAtMs !== null && group.tellAtMs <= Math.min(nowMs, group.overAtMs)) {
         step.changed.add(group);
-        step.notices.push(...notify(group, silence));
+        step.notices.push(...notify(group, silence, nowMs));
       }
       if (group.overAtMs > nowMs) continue;
       step.changed.add(group);
@@ -181,23 +192,23 @@ const holdsAt = (names: Readonly<Record<string, number | null>>, name: string, a
 const noticeOf = (stage: NoticeStage, group: IncidentGroup): GroupNotice => ({
   stage,
   group,
-  key: stage === "worse" ? `${group.id}:worse:${group.severity}:${group.told?.asks}` : `${group.id}:${stage}`,
+  key:
+    stage === "worse"
+      ? `${group.id}:worse:${group.severity}:${group.told?.asks}:${group.told?.senders?.length}`
+      : `${group.id}:${stage}`,
 });
 
 /** The message about the findings that are not silenced, if any. The others wait for their silences to end. */
-function notify(group: IncidentGroup, silence: Silence): GroupNotice[] {
-  const { told } = group;
-  const audible = unreported(group).filter((finding) => silence(finding) === null);
-  const [first] = audible.sort(
-    (one, other) => other.headline.weight - one.headline.weight || rank(other.severity) - rank(one.severity),
-  );
-  const severity = highest([told?.severity ?? "info", ...audible.map((finding) => finding.severity)]);
-  if (first !== undefined)
-    group.told = { severity, asks: told?.asks === true || audible.some(({ headline }) => headline.asks !== null) };
+function notify(group: IncidentGroup, silence: Silence, nowMs: number): GroupNotice[] {
+  const news = newsOf(group, group.told, silence);
+  if (news !== null) {
+    const isAnnounced = (finding: Finding): boolean => isNews(finding, group.told) && silence(finding) === null;
+    group.findings = findingsOf(group).map((each) => (isAnnounced(each) ? { ...each, sinceMs: nowMs } : each));
+    group.told = news.told;
+  }
   group.tellAtMs = silencedUntil(unreported(group), silence);
   group.isSilenced = group.tellAtMs !== null;
-  if (first === undefined) return [];
-  return [noticeOf(told === null ? "opened" : "worse", { ...group, headline: first.headline, severity })];
+  return news === null ? [] : [noticeOf(news.stage, { ...news.group, told: news.told })];
 }
 
 function joinNames(names: readonly string[], more: readonly string[]): string[] {
@@ -254,8 +265,11 @@ function count(group: IncidentGroup, { headline, holds, ends }: Signal, event: F
 function add(group: IncidentGroup, signal: Signal, event: FeedEvent, atMs: number): void {
   const { headline, severity, text, ends, holds, end, quietMs } = signal;
   count(group, signal, event);
-  if (headline !== undefined)
-    addFindings(group, [{ headline, severity: severity ?? "notice", subjects: signal.subjects ?? [] }]);
+  if (headline !== undefined) {
+    const finding = { headline, severity: severity ?? "notice", subjects: signal.subjects ?? [], sinceMs: atMs };
+    addFindings(group, [finding]);
+    if (group.told !== null && headline.sender !== undefined && isNews(finding, group.told)) group.event = event;
+  }
   if (headline !== undefined && headline.weight > group.headline.weight) {
     group.headline = headline;
     group.event = event;

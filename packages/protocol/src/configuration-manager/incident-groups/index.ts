@@ -5,9 +5,18 @@
  *
  * In: feed events in order, and time. Out: incidents to store, and when to notify subscribers.
  */
-export { incidentPath } from "./advice.ts";
-export { mainFindings, type Silence, silencedUntil } from "./findings.ts";
-export { type Finding, type GroupNotice, type IncidentGroup, incidentCount, resolvedAtOf } from "./group.ts";
+export { adviceFor, incidentPath } from "./advice.ts";
+export {
+  findingKey,
+  mainFindings,
+  type News,
+  newsOf,
+  rank as severityRank,
+  type Silence,
+  silencedUntil,
+  toldOfAll,
+} from "./findings.ts";
+export { type Finding, type GroupNotice, type IncidentGroup, incidentCount, resolvedAtOf, type Told } from "./group.ts";
 export { IncidentGrouping } from "./grouping.ts";
 export { currentHeadline, didSentence, messageOf, subjectLine } from "./messages.ts";
 export { topicsOf, topicsOfKind } from "./topics.ts";

@@ -1,6 +1,7 @@
 /** An incident as a mail or chat message. Many readers see only the subject. */
 import { formatDuration, withReadableTimes } from "@redoubt/shared";
 import { OWN_PAGE } from "./advice.ts";
+import { findingsOf } from "./findings.ts";
 import { type GroupNotice, type Headline, type IncidentGroup, requestsOf, resolvedAtOf, undecidedOf } from "./group.ts";
 import { plain } from "./signals.ts";
 
@@ -43,6 +44,12 @@ export function subjectLine(tag: string, text: string, suffix = ""): string {
 
 const withoutStop = (sentence: string): string => sentence.replace(/\.$/, "");
 
+/** Whether its headline is about another attacker than the first. */
+function isOfLaterSender(group: IncidentGroup): boolean {
+  const { sender } = group.headline;
+  return sender !== undefined && sender !== findingsOf(group).find(({ headline }) => headline.sender)?.headline.sender;
+}
+
 function titlesOf(group: IncidentGroup): { title: string; summary: string } {
   const { title, summary = withoutStop(title), several, path } = group.headline;
   const requests = requestsOf(group);
@@ -56,7 +63,7 @@ function titlesOf(group: IncidentGroup): { title: string; summary: string } {
     return { title: `${counted}.`, summary: counted };
   }
   const left = undecided > 0 && undecided < requests ? `, ${undecided} undecided` : "";
-  const count = ` (first of ${requests} requests${left})`;
+  const count = ` (${isOfLaterSender(group) ? "one" : "first"} of ${requests} requests${left})`;
   return { title: `${withoutStop(title)}${count}.`, summary: summary + count };
 }
 
@@ -89,7 +96,8 @@ export function messageOf({ stage, group }: Omit<GroupNotice, "key">): GroupMess
   const { title, summary, detail, asks, path } = currentHeadline(group);
   if (stage !== "over") {
     const sentence = detail === undefined ? title : `${withoutStop(title)}: ${withoutStop(detail)}.`;
-    const advice = [stage === "worse" && "This incident has escalated.", didSentence(group), asks];
+    const change = isOfLaterSender(group) ? "Another sender has joined this incident." : "This incident has escalated.";
+    const advice = [stage === "worse" && change, didSentence(group), asks];
     return { subject: subjectLine(severity, summary), text: textOf(sentence, advice.filter(Boolean).join(" ")), path };
   }
   const own = { path: `${OWN_PAGE}/${id}` };

@@ -11,6 +11,7 @@ import {
   server,
   Reported,
 } from "./feed.test-support.ts";
+import { judgeServer, SIMULATED_CRASH } from "../../health-monitor/index.ts";
 import { resolvedAtOf } from "./group.ts";
 import { SERVER_REMOVED } from "./signals.ts";
 
@@ -68,6 +69,24 @@ describe("silences and notifications apply per subject", () => {
   });
 });
 
+describe("attackers with the same input", () => {
+  const attack = (client: string, id = client): FeedFact =>
+    ({ ...quarantine(id, client), payloadKey: "same" }) as FeedFact;
+
+  test("are one incident, with a message for each of them but not for each request", () => {
+    const told = new Reported().at(0, attack("mallory")).at(60, attack("eve")).at(90, attack("eve", "again"));
+    expect(told.pass(HOUR).stages).toEqual(["opened", "worse"]);
+    expect(subjectsOf(told)[1]).toBe("[warning] Quarantined: import-statement from eve (one of 2 requests)");
+    expect(told.notices[1]?.text).toContain("Another sender has joined this incident.");
+  });
+
+  test("cause at most 20 messages", () => {
+    const told = new Reported();
+    for (let number = 0; number < 60; number++) told.at(number * 5, attack(`bot-${number}`));
+    expect(told.pass(HOUR).notices).toHaveLength(20);
+  });
+});
+
 describe("one state, one duration", () => {
   test("a crash is resolved when the server is up, and page and message give the same duration", () => {
     const told = new Reported().at(0, server("e-1", "up", "down"));
@@ -102,6 +121,15 @@ describe("one state, one duration", () => {
 test("a process that is replaced on purpose opens no incident", () => {
   const replaced = { ...server("e-1", "up", "down"), severity: "info" } as FeedFact;
   expect(new Reported().at(0, replaced).pass(HOUR).saved.size).toBe(0);
+});
+
+test.each([
+  ["ada", []],
+  [SIMULATED_CRASH, ["opened"]],
+])("a server that %s stops causes the messages %j", (stoppedBy, stages) => {
+  const report = { state: "stopped" } as const;
+  const { cause } = judgeServer({ report, stoppedBy, discarded: false, health: undefined, runningMs: 0 });
+  expect(new Reported().at(0, { ...server("r-1", "up", "down"), cause } as FeedFact).pass(20).stages).toEqual(stages);
 });
 
 describe("critical incidents", () => {

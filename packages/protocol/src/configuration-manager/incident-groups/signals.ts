@@ -170,6 +170,7 @@ function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
       asks: "Review the request: run it or reject it.",
       path: `/quarantine/${requestId}`,
       topics: isByRule ? ["reviews"] : ["reviews", "attacks"],
+      ...(!isByRule && { sender: client }),
       ...(isByRule && {
         several: {
           title: `requests held for review by the rule "${plain(event.check, TITLE_MAX)}"`,

@@ -5,6 +5,7 @@
  */
 import { createHmac } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
+import type { AuditResult, AuditRow } from "@redoubt/database";
 import { openEvidenceSigner, openEvidenceVerifier } from "../../../adapters/certificates/index.ts";
 import { replaceFile } from "../../../adapters/disk/replace-file.ts";
 import type { RetiredKey } from "./retired-keys.ts";
@@ -20,6 +21,14 @@ export interface AuditHeadParts {
 
 const textOf = ({ cluster, entry, hash, at }: Omit<SignedAuditHead, "signature">): Buffer =>
   Buffer.from(JSON.stringify(["redoubt audit head 1", cluster, entry, hash, at]));
+
+export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
+
+/** What the seal of an entry's result covers. */
+export const sealedFields = (
+  { hash }: AuditRow,
+  { outcome, summary, error }: Omit<AuditResult, "seal">,
+): (string | null)[] => [hex(hash), outcome, summary, error];
 
 export class AuditHead {
   readonly #parts: AuditHeadParts;

@@ -1,5 +1,5 @@
 /** The audit log: an entry is durable before the action it records may begin (I12). */
-import type { AuditResult, AuditRow, AuditRowWithResult, AuditSearch } from "@redoubt/database";
+import type { AuditRow, AuditRowWithResult, AuditSearch } from "@redoubt/database";
 import { auditSummary } from "@redoubt/shared";
 import {
   AdministrationError,
@@ -13,7 +13,9 @@ import {
 } from "../../api/actor.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import { csvOf } from "./audit-export.ts";
-import type { AuditHead } from "./audit-head.ts";
+import { type AuditHead, hex, sealedFields } from "./audit-head.ts";
+import { entriesText, hasSealedResult, Redactions, redactStored, withoutChannelSecrets } from "./redaction.ts";
+import { type SubjectName, withName } from "./subject-names.ts";
 import type { AuditEntry, AuditExport, AuditFilter, AuditPage, AuditVerification, SignedAuditHead } from "./types.ts";
 
 const DAMAGED_HEAD =
@@ -46,6 +48,7 @@ export class AuditLog {
   readonly #head: AuditHead;
   readonly #recorded: () => Promise<void>;
   #signing: Promise<void> = Promise.resolve();
+  #nameOf: SubjectName = async () => undefined;
 
   /** @param recorded resolves when this host has recorded the database's changes so far */
   constructor(parts: AuditParts, head: AuditHead, recorded: () => Promise<void> = async () => undefined) {
@@ -54,9 +57,23 @@ export class AuditLog {
     this.#head = head;
   }
 
+  /** The subjects are known only once the administration API exists, which needs this log. */
+  nameSubjects(nameOf: SubjectName): void {
+    this.#nameOf = nameOf;
+  }
+
+  /** Removes the addresses of alert channels that earlier releases recorded. */
+  async redact(): Promise<void> {
+    await this.#parts.database.persistently((store) => redactStored(store, this.#head));
+    await this.#signEnd();
+  }
+
   /** Resolves when the entry is durable; a rejection means that the change must not happen. */
   async append(record: AuditRecord): Promise<OpenEntry> {
-    const { actor, action, subject, reason, detail, at = new Date() } = record;
+    const { actor, action, reason, at = new Date() } = record;
+    const { subject, detail } = withoutChannelSecrets(record);
+    // Before the action, which may remove its subject.
+    const name = await this.#nameOf(action, subject);
     const { database, feed } = this.#parts;
     const row = await database.answering((store) =>
       store.audit.append({
@@ -70,9 +87,10 @@ export class AuditLog {
         detail,
       }),
     );
+    const summaryOf = (summary = record.summary ?? auditSummary(row)): string => withName(summary, subject, name);
     const finish = (completion: AuditCompletion): Promise<void> =>
-      this.#setResult(row, { ...completion, summary: completion.summary ?? record.summary }).catch(() => undefined);
-    if (record.outcome !== undefined || record.summary !== undefined)
+      this.#setResult(row, completion, summaryOf(completion.summary)).catch(() => undefined);
+    if (record.outcome !== undefined || record.summary !== undefined || name !== undefined)
       await finish({ outcome: record.outcome ?? "unknown" });
     void this.#signEnd();
     void feed.record({
@@ -82,6 +100,7 @@ export class AuditLog {
       actor: actor.name.slice(0, 200),
       action,
       subject: subject.slice(0, 200) || "cluster",
+      summary: summaryOf().slice(0, 500),
     });
     const confirm = (): Promise<void> =>
       this.#recorded().catch(() => {
@@ -90,7 +109,7 @@ export class AuditLog {
     return { finish, confirm };
   }
 
-  async #setResult(row: AuditRow, { outcome, summary = auditSummary(row), error }: AuditCompletion): Promise<void> {
+  async #setResult(row: AuditRow, { outcome, error }: AuditCompletion, summary: string): Promise<void> {
     const result = { sequence: row.sequence, outcome, summary, error: error ?? null };
     await this.#parts.database.answering((store) =>
       store.audit.setResult(result, (stored) => this.#head.seal(sealedFields(row, stored))),
@@ -102,9 +121,7 @@ export class AuditLog {
     let altered: number | null = null;
     for (let before: bigint | undefined; ; ) {
       const rows = await this.#parts.database.answering((store) => store.audit.list({ limit: EXPORT_PAGE, before }));
-      for (const row of rows)
-        if (row.result && !this.#head.isSealed(sealedFields(row, row.result), row.result.seal, row.at))
-          altered = Number(row.sequence);
+      for (const row of rows) if (row.result && !hasSealedResult(row, this.#head)) altered = Number(row.sequence);
       if (rows.length < EXPORT_PAGE) return altered;
       before = rows.at(-1)?.sequence;
     }
@@ -118,7 +135,9 @@ export class AuditLog {
     const work = async () => {
       const known = this.#head.read();
       if (known === "forged") return;
-      const end = await this.#parts.database.answering((store) => store.audit.endAfter(known && endIn(known)));
+      const end = await this.#parts.database.answering((store) =>
+        store.audit.endAfter(known && endIn(known), new Redactions(store, this.#head).hashOf),
+      );
       if (end === undefined || Number(end.sequence) <= (known?.entry ?? 0)) return;
       // The head must not name an entry that a failover can lose.
       await this.#recorded();
@@ -164,9 +183,10 @@ export class AuditLog {
     const known = copy ?? this.#head.read();
     const at = new Date().toISOString();
     if (known === "forged") return { at, intact: false, entries: 0, firstBadEntry: null, sentence: DAMAGED_HEAD };
-    const { intact, entries, firstBad, sentence } = await this.#parts.database.answering((store) =>
-      store.audit.verify(known && endIn(known)),
-    );
+    const { intact, entries, firstBad, sentence, redacted } = await this.#parts.database.answering(async (store) => {
+      const redactions = new Redactions(store, this.#head);
+      return { ...(await store.audit.verify(known && endIn(known), redactions.hashOf)), redacted: redactions.count };
+    });
     const altered = intact ? await this.#firstAlteredResult() : null;
     if (altered !== null) {
       const sentence = `the outcome of entry ${altered} was changed after it was written`;
@@ -175,14 +195,13 @@ export class AuditLog {
     if (intact) await this.#signEnd();
     const signed = intact && known !== undefined ? `, and none is missing since ${known.at}` : "";
     const firstBadEntry = firstBad === null ? null : Number(firstBad);
-    return { at, intact, entries, firstBadEntry, sentence: `${sentence}${signed}` };
+    const note =
+      intact && redacted > 0
+        ? `; addresses were removed from ${entriesText(redacted)} (see the action audit.redact)`
+        : "";
+    return { at, intact, entries, firstBadEntry, sentence: `${sentence}${signed}${note}` };
   }
 }
-
-const sealedFields = (
-  { hash }: AuditRow,
-  { outcome, summary, error }: Omit<AuditResult, "seal">,
-): (string | null)[] => [hex(hash), outcome, summary, error];
 
 const endIn = ({ entry, hash }: SignedAuditHead) => ({ sequence: BigInt(entry), hash: Buffer.from(hash, "hex") });
 
@@ -192,8 +211,6 @@ const whichRows = ({ from, to, ...words }: AuditFilter): AuditSearch => ({
   to: to === undefined ? undefined : new Date(to),
 });
 
-const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
-
 function toEntry(row: AuditRowWithResult): AuditEntry {
   const { sequence, at, actor, role, via, action, subject, reason, detail, previousHash, hash } = row;
   return {
@@ -201,7 +218,7 @@ function toEntry(row: AuditRowWithResult): AuditEntry {
     at: at.toISOString(),
     actor,
     role,
-    via: via === "console" || via === "token" ? via : "local",
+    via: via === "console" || via === "token" || via === "link" ? via : "local",
     action,
     subject,
     reason,

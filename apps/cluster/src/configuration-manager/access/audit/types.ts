@@ -7,7 +7,8 @@ export interface AuditEntry {
   at: string;
   actor: string;
   role: string;
-  via: "console" | "local" | "token";
+  /** `link`: the unsubscribe link of a message, which needs no login. */
+  via: "console" | "local" | "token" | "link";
   /** `<subject>.<verb>`, the name of the procedure. */
   action: string;
   subject: string;

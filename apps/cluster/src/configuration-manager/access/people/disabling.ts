@@ -32,7 +32,7 @@ export async function disableUser(
     const handedOver = handOver ? await owners.handOver(handOver) : [];
     const { subscriptions, lastForOutages } = await owners.of(name);
     await owners.sync();
-    const paused = subscriptions.map((each) => ({ ...each, isPaused: true }));
+    const paused = subscriptions.map((each) => ({ ...each, isPaused: true, isOwnerDisabled: true }));
     return { handedOver, paused, leavesOutagesUnheard: lastForOutages.length > 0 };
   };
   const unconfirmed = (error: unknown): never => {

@@ -1,5 +1,4 @@
 /** Failing alert channels: receivers that restart, reject and bounce. */
-import type { NewDelivery } from "@redoubt/database";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { openHttpReceiver } from "../../../../../../tooling/test/http-receiver.ts";
 import { startXmppServer } from "../../../../../../tooling/test/xmpp-server.mjs";
@@ -11,6 +10,7 @@ import { router } from "../../api/trpc.ts";
 import { Incidents } from "../../incidents/records/incidents.ts";
 import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
 import type { AlertContent } from "./alert-deliverer.ts";
+import { acknowledgeAll, deliveriesIn } from "./alerts.test-support.ts";
 import { Alerts } from "./alerts.ts";
 import { subscriptionProcedures } from "./procedures.ts";
 import type { NewSubscription } from "./types.ts";
@@ -43,6 +43,7 @@ beforeAll(async () => {
 
 afterEach(async () => {
   for (const { subscriptionId } of await alerts.list(null)) await alerts.remove(subscriptionId);
+  await acknowledgeAll(manager);
   for (const cleanUp of cleanUps.splice(0)) await cleanUp();
 });
 
@@ -51,7 +52,7 @@ afterAll(async () => {
   await manager.stop();
 }, DATABASE_START_MS);
 
-const deliveries = () => manager.database.answering((store) => store.outbox.list({ owner: null, limit: 100 }));
+const deliveries = () => deliveriesIn(manager);
 const stateOf = async (id: string) => (await deliveries()).find((each) => each.id === id)?.state;
 const subscriptionState = async () => (await alerts.list(null))[0]?.state;
 const openIncidents = () => manager.database.answering((store) => store.incidents.list({ limit: 9, openOnly: true }));
@@ -207,43 +208,6 @@ test("an edited subscription stays verified, and an escalation that was waiting 
   await waitUntil(() => hook.accepted.length === 1, "the alert");
 });
 
-test("a problem that ended before its escalation was due escalates only if it returns", async () => {
-  const hook = await openWebhook();
-  const subscriptionId = await subscribe("webhook", hook.url);
-  await callerFor(ada).update({ subscriptionId, afterMinutes: 1 });
-  const now = new Date();
-  const openedAt = new Date(now.getTime() - 61_000);
-  /** The grouping has not finished with the incident: it may still reopen. */
-  const save = (closedAt: Date | null, deliveries: NewDelivery[] = []) => {
-    const saved = [{ id: "900", state: { closedAtMs: null }, openedAt, closedAt }];
-    const progress = { saved, removed: [], deliveries, cursor: { key: "test", value: 0 } };
-    return manager.database.answering((store) => store.incidentGroups.advance(progress, now));
-  };
-  const subject = "a server is down";
-  const message = { purpose: "event", subject, text: "", incident: { stage: "opened" } };
-  const about = { id: "escalation", subscriptionId, incidentId: "900", eventNumber: null, dedupeKey: "900", subject };
-  await save(new Date(openedAt.getTime() + 8_000), [
-    { ...about, purpose: "event", message, notBefore: now, createdAt: openedAt },
-  ]);
-  const stored = async () =>
-    (await manager.database.answering(({ outbox }) => outbox.history(subscriptionId, 900n)))[0];
-  // Saving the subscription wakes the sender.
-  await callerFor(ada).update({ subscriptionId, afterMinutes: 1 });
-  await waitUntil(async () => {
-    const row = await stored();
-    return row?.state === "sent" || (row?.nextAttemptAt ?? now) > now;
-  }, "the sender's decision");
-  expect(await stored()).toMatchObject({ state: "queued", attempts: 0 });
-  expect(hook.accepted).toEqual([]);
-  // A failure between two checks counts too.
-  await save(now);
-  const dueAt = new Date(openedAt.getTime() + 60_000);
-  expect(await manager.database.answering(({ incidentGroups }) => incidentGroups.escalation(900n, dueAt))).toBe("send");
-  await save(null);
-  await callerFor(ada).update({ subscriptionId, afterMinutes: 1 });
-  await waitUntil(() => hook.accepted.length === 1, "the escalation");
-});
-
 test("only its owner changes the address of a subscription, which then has to be verified again", async () => {
   const hook = await openWebhook();
   const subscriptionId = await subscribe("webhook", hook.url);
@@ -253,7 +217,7 @@ test("only its owner changes the address of a subscription, which then has to be
   await expect(as("admin").update({ subscriptionId, address })).rejects.toMatchObject({ code: "FORBIDDEN" });
   await expect(callerFor(ada).update({ subscriptionId, address: "ftp://x" })).rejects.toThrow("expected an http");
   await callerFor(ada).update({ subscriptionId, address });
-  expect(await alerts.list(null)).toMatchObject([
+  expect(await callerFor(ada).list()).toMatchObject([
     { state: "unverified", minimumSeverity: "critical", address: `${hook.url.replace("//", "//…@")}/` },
   ]);
 });
@@ -271,8 +235,9 @@ test("the error body of an unverified plain HTTP address is shown to administrat
   cleanUps.push(() => receiver.close());
   const request = { channel: "webhook", address: receiver.url, minimumSeverity: "critical", afterMinutes: 0 } as const;
   await alerts.add({ ...request, kinds: [] }, ada);
-  const replyFor = async (owner: string | null) => (await alerts.deliveries(owner, 1))[0]?.attempts[0]?.reply;
+  const replyFor = async (owner: string | null) =>
+    (await alerts.deliveries({ name: ada.name, owner }, 1))[0]?.attempts[0]?.reply;
   await waitUntil(async () => (await replyFor(null)) === "403 Forbidden: internal details", "the refusal");
   expect(await replyFor(ada.name)).toBe("403 Forbidden");
-  expect(JSON.stringify(await alerts.list(ada.name))).not.toContain("internal details");
+  expect(JSON.stringify(await callerFor({ ...ada, role: "viewer" }).list())).not.toContain("internal details");
 });

@@ -1,15 +1,16 @@
 /** Drains the alert outbox: claims due deliveries, sends them, and records the receiving server's response. */
-import type { ClaimedDelivery, DeliveryOutcome } from "@redoubt/database";
-import { ALERT_RETRIES, type Outcome, retryDelayMs } from "@redoubt/delivery";
+import { type ClaimedDelivery, type DeliveryOutcome, NOT_RETRIED } from "@redoubt/database";
+import { ALERT_RETRIES, type Outcome, replyCode, retryDelayMs } from "@redoubt/delivery";
 import type { FeedEvent, FeedSeverity } from "@redoubt/shared";
 import { messageOf } from "../../../archive/file-errors.ts";
 import { withTimeout } from "../../../runtime/async/promises.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { AlertSenders } from "./alert-senders.ts";
 import type { DeadChannels } from "./dead-channels.ts";
-import { COPY_REPLY, type DeliveryGate } from "./delivery-gate.ts";
+import { COPY_REPLY, type Decision, type DeliveryGate, wasAttempted } from "./decisions/delivery-gate.ts";
+import type { Basis } from "./decisions/owed.ts";
 
-/** An outbox message. E-mail uses the subject and text; a webhook gets all fields. */
+/** An outbox message. E-mail uses the subject and text; a webhook gets all fields but `basis`. */
 export type AlertContent = {
   readonly purpose: "verification" | "test" | "event";
   readonly subject: string;
@@ -24,6 +25,7 @@ export type AlertContent = {
   readonly repeat?: number;
   /** A critical alert that bypassed the outbox. Its messages share the id. */
   readonly direct?: { readonly id: string; readonly isResolved: boolean };
+  readonly basis?: Basis;
 };
 
 export interface AlertedIncident {
@@ -57,8 +59,6 @@ const END_MS = 2_000;
 /** Failed attempts before the subscription is flagged and others are alerted: two and a half minutes. */
 const DEAD_ATTEMPTS = 6;
 const POLL_MS = 30_000;
-/** How often a postponed escalation checks whether its problem has returned. */
-const RECURRENCE_CHECK_MS = 2_000;
 /** An XMPP server reports that it cannot reach another one only after its own timeout, usually 90 s. */
 const BOUNCE_WINDOW_MS = 150_000;
 
@@ -170,26 +170,24 @@ export class AlertDeliverer {
     if (!this.#closed) this.#parts.log.warn({ error: messageOf(error) }, "the alert outbox is unavailable; retrying");
   }
 
-  async #deliver(delivery: ClaimedDelivery): Promise<void> {
-    const { gate } = this.#parts;
+  #deliver(delivery: ClaimedDelivery): Promise<void> {
     if (delivery.purpose !== "event") return this.#attempt(delivery);
-    const action = await gate.actionFor(delivery);
-    if (action !== "send") {
-      await this.#parts.database.persistently(({ outbox }) =>
-        action === "drop"
-          ? outbox.drop(delivery.id, this.#name)
-          : outbox.postpone(delivery.id, this.#name, new Date(Date.now() + RECURRENCE_CHECK_MS)),
-      );
-      return;
-    }
-    if (await this.#isSuperseded(delivery)) {
-      const outcome = { kind: "failed", reply: "not retried: a later message of this incident was delivered" } as const;
-      await this.#complete(delivery, outcome);
-      return;
-    }
-    await gate.once(delivery, (isCopy) =>
-      isCopy ? this.#complete(delivery, { kind: "sent", reply: COPY_REPLY }) : this.#attempt(delivery),
-    );
+    return this.#parts.gate.pass(delivery, (decision) => this.#act(delivery, decision));
+  }
+
+  async #act(delivery: ClaimedDelivery, decision: Decision): Promise<void> {
+    const { database } = this.#parts;
+    const { id } = delivery;
+    if (decision.action === "wait")
+      return database.persistently(({ outbox }) => outbox.postpone(id, this.#name, decision.until));
+    if (decision.action === "drop")
+      return wasAttempted(delivery)
+        ? this.#complete(delivery, { kind: "failed", reply: NOT_RETRIED + decision.reason })
+        : database.persistently(({ outbox }) => outbox.drop(id, this.#name));
+    const { action, message } = decision;
+    if (message) await database.persistently(({ outbox }) => outbox.rewrite(id, this.#name, message));
+    if (action === "copy") return this.#complete(delivery, { kind: "sent", reply: COPY_REPLY });
+    return this.#attempt({ ...delivery, message: (message ?? delivery.message) as ClaimedDelivery["message"] });
   }
 
   async #attempt(delivery: ClaimedDelivery): Promise<void> {
@@ -241,17 +239,8 @@ export class AlertDeliverer {
       subscriptionId: delivery.subscriptionId,
       channel: delivery.subscription.channel,
       state: outcome.kind === "sent" ? "sent" : outcome.kind === "retry" ? "delayed" : "failed",
-      detail: outcome.reply.slice(0, 500),
+      detail: replyCode(outcome.reply).slice(0, 500),
     });
-  }
-
-  /** A message that bounced or had failed must not arrive after a later one: "opened" would follow "resolved". */
-  async #isSuperseded({ id, subscriptionId, incidentId, attempts, lastReply }: ClaimedDelivery): Promise<boolean> {
-    if (incidentId === null || (attempts === 1 && !lastReply)) return false;
-    const history = await this.#parts.database.persistently((store) =>
-      store.outbox.history(subscriptionId, incidentId),
-    );
-    return history.slice(history.findIndex((each) => each.id === id) + 1).some(({ state }) => state === "sent");
   }
 }
 

@@ -5,19 +5,13 @@
  */
 import { randomUUID } from "node:crypto";
 import type { AlertSubscription, NewDelivery } from "@redoubt/database";
-import {
-  type GroupNotice,
-  type IncidentGroup,
-  IncidentGrouping,
-  resolvedAtOf,
-  type Silence,
-  topicsOf,
-} from "@redoubt/protocol";
-import { type FeedEvent, feedSeverities, type FeedSeverity } from "@redoubt/shared";
+import { type GroupNotice, type IncidentGroup, IncidentGrouping, resolvedAtOf, type Silence } from "@redoubt/protocol";
+import type { FeedEvent } from "@redoubt/shared";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { AlertContent } from "./alert-deliverer.ts";
 import { alertText, incidentContent } from "./alert-text.ts";
-import { type Subscriber, type Subscribers, sharesTopic } from "./subscribers/subscribers.ts";
+import { follows, isSevereEnough, matches } from "./decisions/owed.ts";
+import type { Subscriber, Subscribers } from "./subscribers/subscribers.ts";
 
 export const CURSOR = "alerts.through";
 const BATCH_MAX = 500;
@@ -149,7 +143,6 @@ export class AlertQueue {
     const note = (step: ReturnType<IncidentGrouping["pass"]>): void => {
       notices.push(...step.notices);
       for (const group of step.changed) changed.add(group);
-      // Built now, because the incident keeps changing.
       for (const notice of step.notices) deliveries.push(...this.#noticeDeliveries(notice, subscriptions, now));
     };
     const { silence } = this.#parts;
@@ -164,23 +157,14 @@ export class AlertQueue {
   #noticeDeliveries(notice: GroupNotice, subscriptions: readonly Subscriber[], now: Date): NewDelivery[] {
     const { clusterName, console } = this.#parts;
     const { group, stage, key } = notice;
-    const { id, event } = group;
-    const message = incidentContent(notice, clusterName, console.url);
+    const content = incidentContent(notice, clusterName, console.url);
     return subscriptions
-      .filter((subscription) => isNotifiedOf(subscription, group))
-      .map((subscription) => ({
-        id: randomUUID(),
-        subscriptionId: subscription.id,
-        purpose: "event",
-        eventNumber: event.number,
-        incidentId: id,
-        dedupeKey: `${subscription.id}:incident:${key}`,
-        subject: message.subject,
-        message,
-        // Escalations are delayed, and checked again for an acknowledgement when they are due.
-        notBefore: stage === "over" ? now : new Date(now.getTime() + subscription.afterMinutes * 60_000),
-        createdAt: now,
-      }));
+      .filter((subscription) => follows(subscription, group) && isSevereEnough(subscription, group.severity))
+      .map(({ id, afterMinutes }) => {
+        const delayMs = stage === "over" ? 0 : afterMinutes * 60_000;
+        const message = { ...content, basis: { isLate: delayMs > 0 } };
+        return incidentDelivery(id, `incident:${key}`, message, now, new Date(now.getTime() + delayMs));
+      });
   }
 
   #eventDeliveries(event: FeedEvent, subscriptions: readonly AlertSubscription[], now: Date): NewDelivery[] {
@@ -209,24 +193,26 @@ function toSaved(group: IncidentGroup) {
   return { id: group.id, state: group, openedAt: new Date(group.openedAtMs), closedAt };
 }
 
-const rank = (severity: string): number => feedSeverities.indexOf(severity as FeedSeverity);
-
-type SubscriptionFilter = Pick<AlertSubscription, "events" | "minimumSeverity" | "verifiedAt">;
-
-/** Subscribers notified of an opening are also notified of the resolution, whatever happens in between. */
-export function isNotifiedOf(
-  { events, minimumSeverity, verifiedAt, topics }: Subscriber,
-  group: IncidentGroup,
-): boolean {
-  if (events.length > 0 || verifiedAt === null || group.openedAtMs < verifiedAt.getTime()) return false;
-  return rank(group.severity) >= rank(minimumSeverity) && sharesTopic(topics, topicsOf(group));
-}
-
-/** Whether a subscription to specific event kinds matches this event. */
-export function matches({ events, minimumSeverity, verifiedAt }: SubscriptionFilter, event: FeedEvent): boolean {
-  // Events from before the address was verified are not sent.
-  if (verifiedAt === null || Date.parse(event.at) < verifiedAt.getTime()) return false;
-  // Alerts about deliveries would cause a feedback loop.
-  if (event.kind === "alert.delivery" || !events.includes(event.kind)) return false;
-  return rank(event.severity) >= rank(minimumSeverity);
+/** @param key identifies the message among those of the subscription */
+export function incidentDelivery(
+  subscriptionId: string,
+  key: string,
+  message: AlertContent,
+  createdAt: Date,
+  notBefore: Date,
+): NewDelivery {
+  const { subject, event, incident } = message;
+  const about = { eventNumber: event?.number ?? null, ...(incident && { incidentId: incident.id }) };
+  const dedupeKey = `${subscriptionId}:${key}`;
+  return {
+    id: randomUUID(),
+    subscriptionId,
+    purpose: "event",
+    ...about,
+    dedupeKey,
+    subject,
+    message,
+    notBefore,
+    createdAt,
+  };
 }

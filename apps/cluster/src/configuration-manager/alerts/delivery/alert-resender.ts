@@ -2,17 +2,18 @@
  * Resends open incidents to every subscribed Alertmanager periodically, because it drops alerts when it restarts or
  * they are not refreshed.
  */
-import type { AlertSubscription } from "@redoubt/database";
 import { messageOf } from "../../../archive/file-errors.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { AlertmanagerSender } from "./alertmanager-sender.ts";
 import type { DeadChannels } from "./dead-channels.ts";
-import type { Subscribers } from "./subscribers/subscribers.ts";
+import type { DeliveryGate } from "./decisions/delivery-gate.ts";
+import type { Subscriber, Subscribers } from "./subscribers/subscribers.ts";
 
 export interface ResenderParts extends BaseParts<"log"> {
   readonly subscribers: Subscribers;
   readonly sender: AlertmanagerSender;
   readonly channels: DeadChannels;
+  readonly gate: DeliveryGate;
 }
 
 const RESEND_MS = 30_000;
@@ -53,9 +54,11 @@ export class AlertResender {
   }
 
   /** Returns how many re-sends in a row have failed. */
-  async #resend(subscription: AlertSubscription): Promise<number> {
-    const { sender, channels } = this.#parts;
-    const outcome = this.#isClosed ? undefined : await sender.resend(subscription);
+  async #resend(subscription: Subscriber): Promise<number> {
+    const { sender, channels, gate } = this.#parts;
+    const outcome = this.#isClosed
+      ? undefined
+      : await sender.resend(subscription, (id) => gate.isWanted(subscription, id));
     if (outcome === undefined) return 0;
     if (outcome.kind === "sent") {
       if (subscription.flaggedAt !== null) await channels.succeeded(subscription.id);

@@ -102,7 +102,7 @@ export class AlertSenders {
 
   async #send(delivery: ClaimedDelivery): Promise<Outcome> {
     const { subscription, message, attempts, createdAt, id } = delivery;
-    const content = (this.#parts.pseudonyms ?? VERBATIM).conceal(message as unknown as AlertContent);
+    const { basis: _, ...content } = (this.#parts.pseudonyms ?? VERBATIM).conceal(message as unknown as AlertContent);
     const { incident } = content;
     // Parts come from requests, so neutralize characters that could reorder or hide text.
     const subject = inert(content.subject);
@@ -148,7 +148,9 @@ export class AlertSenders {
     const thread = incident === undefined ? undefined : `incident-${incident.id}`;
     const links = [...(layout.links ?? []), ...(headers ? [{ label: "Unsubscribe", url: link }] : [])];
     const html = mailHtml({ ...layout, links });
-    return this.mail.send({ ...mail, html, layout, thread, headers }, priorityOf(content));
+    return this.mail.send({ ...mail, html, layout, thread, headers }, priorityOf(content), undefined, (reply) =>
+      reply.replace(/\S+@\S+/g, "…"),
+    );
   }
 }
 

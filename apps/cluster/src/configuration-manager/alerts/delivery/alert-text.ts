@@ -9,7 +9,14 @@ import {
   messageOf,
   subjectLine,
 } from "@redoubt/protocol";
-import { type FeedEvent, formatDuration, pageOfEvent, withReadableTimes, reviewTitle } from "@redoubt/shared";
+import {
+  auditSummary,
+  type FeedEvent,
+  formatDuration,
+  pageOfEvent,
+  withReadableTimes,
+  reviewTitle,
+} from "@redoubt/shared";
 import type { AlertContent } from "./alert-deliverer.ts";
 
 export interface AlertText {
@@ -76,7 +83,7 @@ function headline(event: FeedEvent): string {
     case "alert.delivery":
       return `An alert by ${event.channel} is ${event.state}: ${event.detail}`;
     case "audit.appended":
-      return `Audit log: ${event.actor} ran ${event.action} on ${event.subject}`;
+      return `Audit log: ${event.actor}: ${auditSummary(event)}`;
   }
 }
 

@@ -44,11 +44,18 @@ export class AlertmanagerSender {
     return this.#inOrder(subscription, (client) => client.send([current, ...replaced]));
   }
 
-  /** Sends the alerts of all open incidents again. Undefined when there are none. */
-  resend(subscription: AlertSubscription): Promise<Outcome | undefined> {
+  /** Sends the alerts of the open incidents again, and lets those expire that are not wanted. Undefined when there are none. */
+  resend(
+    subscription: AlertSubscription,
+    isWanted: (incidentId: bigint) => Promise<boolean>,
+  ): Promise<Outcome | undefined> {
     return this.#inOrder(subscription, async (client) => {
       const latest = await this.#parts.database.persistently((store) => store.outbox.ofOpenIncidents(subscription.id));
-      const firing = latest.map((message) => this.#alertOf(message)).filter(({ isResolved }) => !isResolved);
+      const wanted = await Promise.all(latest.map(({ incidentId }) => incidentId !== null && isWanted(incidentId)));
+      const firing = latest
+        .filter((_, index) => wanted[index])
+        .map((message) => this.#alertOf(message))
+        .filter(({ isResolved }) => !isResolved);
       return firing.length === 0 ? undefined : client.send(firing);
     });
   }

@@ -3,15 +3,31 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import type { ClaimedDelivery, NewDelivery } from "@redoubt/database";
+import type { IncidentGroup } from "@redoubt/protocol";
 import { SMTPServer } from "smtp-server";
-import { afterAll, afterEach, beforeAll, onTestFinished } from "vitest";
+import { afterAll, afterEach, beforeAll, onTestFinished, vi } from "vitest";
+import { waitUntil } from "../../../adapters/testing/wait.ts";
 import type { Actor } from "../../api/actor.ts";
 import { Incidents } from "../../incidents/records/incidents.ts";
 import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
+import { CURSOR } from "./alert-queue.ts";
 import { Alerts } from "./alerts.ts";
 import type { AlertChannel } from "./types.ts";
 
 export const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
+
+/** Of the subscriptions that exist, newest first. */
+export async function deliveriesIn({ database }: TestDatabase): Promise<ClaimedDelivery[]> {
+  const rows = await database.answering(({ outbox }) => outbox.list({ owner: null, limit: 500 }));
+  return rows.filter(({ subscription }) => subscription.removedAt === null);
+}
+
+/** So that the next test's subscribers do not hear of them. */
+export const acknowledgeAll = ({ database }: TestDatabase): Promise<void> =>
+  database.answering(async ({ incidentGroups }) => {
+    for (const { id } of await incidentGroups.open())
+      await incidentGroups.acknowledge(String(id), ada.name, new Date());
+  });
 
 class World {
   manager!: TestDatabase;
@@ -37,7 +53,7 @@ class World {
       console: { url: "https://console.example.org" },
       secretsFolder: folder,
       webhookKey: "a key of the cluster",
-      nodes: [],
+      nodes: ["node-1", "node-2", "node-3"],
       lostWithout: () => null,
     });
     await this.alerts.open(await database.readOpening());
@@ -70,7 +86,43 @@ class World {
 
   /** Newest first. */
   rows(): Promise<ClaimedDelivery[]> {
-    return this.database.answering(({ outbox }) => outbox.list({ owner: null, limit: 500 }));
+    return deliveriesIn(this.manager);
+  }
+
+  /** Resolves when everything that is due has been queued, decided and sent. */
+  async settle(): Promise<void> {
+    const { database, feed } = this.manager;
+    const isGrouped = async (): Promise<boolean> => {
+      const { latest } = feed;
+      if (Number(await database.answering(({ settings }) => settings.get(CURSOR))) < latest) return false;
+      const rows = await database.answering(({ incidentGroups }) => incidentGroups.unfinished());
+      const groups = rows.map(({ state }) => state as unknown as IncidentGroup);
+      return groups.every(({ tellAtMs, overAtMs }) => Math.min(tellAtMs ?? overAtMs, overAtMs) > Date.now());
+    };
+    const isSent = async (): Promise<boolean> => {
+      const due = await database.answering(({ outbox }) => outbox.nextDue());
+      return (
+        (due === null || due.getTime() > Date.now()) && !(await this.rows()).some(({ state }) => state === "sending")
+      );
+    };
+    await waitUntil(isGrouped, "the incidents");
+    await this.alerts.followUps.poll(Date.now());
+    await this.alerts.retryNow("email");
+    await waitUntil(isSent, "the outbox");
+  }
+
+  /** With a fake `Date`. */
+  async pass(ms: number): Promise<void> {
+    vi.setSystemTime(Date.now() + ms);
+    // Any event makes the queue look at the time.
+    await this.manager.feed.record({
+      kind: "host.unblocked",
+      severity: "info",
+      host: "192.0.2.1",
+      client: null,
+      by: "test",
+    });
+    await this.settle();
   }
 
   /** Opens a critical incident; returns the function that resolves it. */
@@ -121,6 +173,7 @@ export function useAlerts(): World {
   }, DATABASE_START_MS);
   afterEach(async () => {
     for (const { subscriptionId } of await world.alerts.list(null)) await world.alerts.remove(subscriptionId);
+    await acknowledgeAll(world.manager);
   });
   afterAll(async () => {
     await world.alerts.close();

@@ -2,14 +2,14 @@ import { randomUUID } from "node:crypto";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { FeedEventKind, FeedFact } from "@redoubt/shared";
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { deferred, waitUntil } from "../../../adapters/testing/wait.ts";
 import type { Actor } from "../../api/actor.ts";
 import { Incidents } from "../../incidents/records/incidents.ts";
 import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
+import { acknowledgeAll } from "./alerts.test-support.ts";
 import { Alerts } from "./alerts.ts";
 import { DeadChannels } from "./dead-channels.ts";
-import { unsubscribeUrl } from "./unsubscribe.ts";
 
 let manager: TestDatabase;
 let alerts: Alerts;
@@ -51,6 +51,8 @@ beforeAll(async () => {
   manager.feed.open(opening);
   await alerts.open(opening);
 }, DATABASE_START_MS);
+
+afterEach(() => acknowledgeAll(manager));
 
 afterAll(async () => {
   await alerts.close();
@@ -131,8 +133,7 @@ test("an address gets only its code until it is verified, and then the alerts it
 test("an undeliverable message is kept, marked as delayed, and retried", async () => {
   status = 503;
   const { subscriptionId } = await subscribe(url, "info");
-  const delivery = async () =>
-    (await alerts.deliveries(ada.name, 10)).find((one) => one.subscriptionId === subscriptionId);
+  const delivery = async () => (await alerts.deliveries(null, 10)).find((one) => one.subscriptionId === subscriptionId);
   await waitUntil(async () => (await delivery())?.state === "delayed", "the first attempt");
   const found = await delivery();
   expect(found?.attempts).toMatchObject([{ ok: false, reply: expect.stringContaining("503") }]);
@@ -144,12 +145,11 @@ test("an undeliverable message is kept, marked as delayed, and retried", async (
 test("an address that answers 410 is flagged with that reason, and the message is not retried", async () => {
   status = 410;
   const { subscriptionId } = await subscribe(url, "info");
-  const state = async () => (await alerts.list(ada.name)).find((one) => one.subscriptionId === subscriptionId)?.state;
+  const state = async () => (await alerts.list(null)).find((one) => one.subscriptionId === subscriptionId)?.state;
   await waitUntil(async () => (await state()) === "flagged", "the flag");
-  const subscription = (await alerts.list(ada.name)).find((one) => one.subscriptionId === subscriptionId);
+  const subscription = (await alerts.list(null)).find((one) => one.subscriptionId === subscriptionId);
   expect(subscription?.flaggedBecause).toContain("410");
-  const delivery = async () =>
-    (await alerts.deliveries(ada.name, 10)).find((one) => one.subscriptionId === subscriptionId);
+  const delivery = async () => (await alerts.deliveries(null, 10)).find((one) => one.subscriptionId === subscriptionId);
   await waitUntil(async () => (await delivery())?.attempts.length === 1, "the attempt");
   expect(await delivery()).toMatchObject({ state: "failed", nextAttemptAt: null });
   expect(receivedFor(subscriptionId)).toHaveLength(1);
@@ -269,7 +269,9 @@ test("a failing address is reported through another subscription", async () => {
   gone = "/dead";
   await alerts.testSend(dead);
   await waitUntil(() => receivedFor(other).length === 2, "the news");
-  expect(receivedFor(other)[1]?.text).toMatch(/Alerts do not reach http:\S+dead \(webhook, ada@example\.org\): 410/);
+  expect(receivedFor(other)[1]?.text).toMatch(
+    /Alerts do not reach the webhook subscription \w{8} of ada@example\.org: 410 Gone\./,
+  );
   gone = "";
   await alerts.remove(dead);
   await alerts.remove(other);
@@ -324,56 +326,5 @@ test("maintenance suppresses only a node's down alerts, and what is still down a
     "node-2 is also in maintenance at that time: too few replicas would be left",
   );
   await expect(plan("node-1", until)).rejects.toThrow("expected a time after the start");
-  await alerts.remove(subscriptionId);
-});
-
-test("an escalation subscriber is notified neither of an acknowledged incident nor of its resolution", async () => {
-  const subscriptionId = await subscribeToIncidents(5);
-  const now = new Date();
-  const cursor = { key: "test", value: 0 };
-  const saved = ["901", "902"].map((id) => ({ id, state: {}, openedAt: now, closedAt: null }));
-  const send = (incidentId: string, stage: "opened" | "over") =>
-    manager.database.answering((store) =>
-      store.outbox.enqueue([
-        {
-          id: randomUUID(),
-          subscriptionId,
-          purpose: "event",
-          eventNumber: null,
-          incidentId,
-          dedupeKey: `${incidentId} ${stage}`,
-          subject: incidentId,
-          message: { purpose: "event", subject: `${incidentId} ${stage}`, text: "", incident: { stage } },
-          notBefore: now,
-          createdAt: now,
-        },
-      ]),
-    );
-  await manager.database.answering((store) =>
-    store.incidentGroups.advance({ saved, removed: [], deliveries: [], cursor }, now),
-  );
-  const takeOn = () => manager.database.answering((store) => store.incidentGroups.acknowledge("901", "ada", now));
-  expect([await takeOn(), await takeOn()], "once").toEqual([true, false]);
-  for (const stage of ["opened", "over"] as const) {
-    for (const id of ["901", "902"]) await send(id, stage);
-    const { deliveryId } = await alerts.testSend(subscriptionId);
-    const isSent = async () =>
-      (await alerts.deliveries(null, 500)).find((each) => each.deliveryId === deliveryId)?.state === "sent";
-    await waitUntil(isSent, "what was queued before the test");
-    await waitUntil(() => receivedFor(subscriptionId).some(({ subject }) => subject === `902 ${stage}`), stage);
-  }
-  expect(receivedFor(subscriptionId).filter(({ subject }) => subject.startsWith("901"))).toEqual([]);
-  await alerts.remove(subscriptionId);
-});
-
-test("a message's unsubscribe link identifies its subscription, and other links are rejected", async () => {
-  const { subscriptionId } = await subscribe(url, "info");
-  const link = new URL(unsubscribeUrl("http://console", "a key of the cluster", subscriptionId));
-  const token = link.searchParams.get("token") ?? "";
-  expect(await alerts.holderOf({ subscriptionId, token })).toMatchObject({ subscriptionId });
-  await expect(alerts.holderOf({ subscriptionId: "another", token })).rejects.toThrow(
-    "does not belong to a subscription",
-  );
-  await expect(alerts.holderOf({ subscriptionId, token: "" })).rejects.toThrow("does not belong to a subscription");
   await alerts.remove(subscriptionId);
 });

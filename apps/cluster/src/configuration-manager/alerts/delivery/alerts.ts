@@ -3,36 +3,39 @@
  * every attempt is recorded. An address receives only its verification code until that code is confirmed.
  */
 import { randomUUID } from "node:crypto";
-import type { ManagerOpening, NewDelivery } from "@redoubt/database";
-import type { Finding } from "@redoubt/protocol";
+import type { AlertSubscription, ManagerOpening, NewDelivery } from "@redoubt/database";
+import { withoutToken } from "@redoubt/delivery";
+import { adviceFor, type Finding, type IncidentFact } from "@redoubt/protocol";
 import { messageOf } from "../../../archive/file-errors.ts";
 import { serialQueue } from "../../../runtime/async/promises.ts";
-import { audited } from "../../access/audit/audit.ts";
-import { type Actor, AdministrationError, type AuditTrail } from "../../api/actor.ts";
+import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { Incidents } from "../../incidents/records/incidents.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import { hasSeveralMachines, type LayoutParts } from "../../replication/placement/layout.ts";
 import { type AlertContent, AlertDeliverer } from "./alert-deliverer.ts";
 import { AlertQueue, CURSOR } from "./alert-queue.ts";
-import { AlertRepeater } from "./alert-repeater.ts";
 import { AlertResender } from "./alert-resender.ts";
 import { type AlertSenderParts, AlertSenders } from "./alert-senders.ts";
 import { Answers } from "./answers.ts";
 import { ChannelChecks } from "./checks/channel-checks.ts";
 import { DeadChannels } from "./dead-channels.ts";
-import { DeliveryGate } from "./delivery-gate.ts";
+import { DeliveryGate } from "./decisions/delivery-gate.ts";
 import { type DirectAlertParts, DirectAlerts } from "./direct-alerts.ts";
+import { FollowUps } from "./decisions/follow-ups.ts";
 import { type MaintainedNodes, Maintenance } from "./maintenance.ts";
 import { Silences } from "./silences.ts";
 import { checkCodeLimit, codeHash, newCode } from "./subscribers/codes.ts";
 import { SubscriptionOwners } from "./subscribers/owners.ts";
 import { SUBSCRIBERS_SETTING, Subscribers } from "./subscribers/subscribers.ts";
-import { toDelivery, toSubscription } from "./subscribers/views.ts";
+import { toDelivery, toSubscription, type Viewer } from "./subscribers/views.ts";
 import type { Delivery, NewSubscription, Subscription } from "./types.ts";
-import { isUnsubscribeToken } from "./unsubscribe.ts";
+import { UnsubscribeLinks } from "./unsubscribe.ts";
 
 const SUBSCRIPTIONS_MAX = 1_000;
 const POLL_MS = 30_000;
+/** Nothing else notices that a silence or a pause has expired. */
+const FOLLOW_UP_MS = 10_000;
+
 /** For people. A program that opens a ticket for each message has to ask for repeats. */
 const REPEAT_MINUTES = 60;
 
@@ -57,7 +60,8 @@ export class Alerts {
   readonly senders: AlertSenders;
   readonly direct: DirectAlerts;
   readonly owners: SubscriptionOwners;
-  readonly repeater: AlertRepeater;
+  readonly followUps: FollowUps;
+  readonly links: UnsubscribeLinks;
   readonly checks: ChannelChecks;
   readonly #subscribers: Subscribers;
   readonly #channels: DeadChannels;
@@ -75,29 +79,34 @@ export class Alerts {
       (id, outcome) => void this.#deliverer.bounced(id, outcome),
     );
     this.#channels = new DeadChannels(parts.database, parts.incidents);
-    const common = { ...parts, subscribers, senders: this.senders, channels: this.#channels };
-    this.owners = new SubscriptionOwners({ ...common, list: () => this.list(null) });
-    this.checks = new ChannelChecks(common);
-    this.#resender = new AlertResender({ ...common, sender: this.senders.alertmanager });
-    this.#deliverer = new AlertDeliverer({
-      ...common,
-      gate: new DeliveryGate(parts.database, subscribers),
-      wasSentDirectly: (delivery) => this.direct.hasSent(delivery),
-    });
     this.silences = new Silences(parts.database);
     this.maintenance = new Maintenance(parts.database, parts);
-    this.direct = new DirectAlerts({ ...common, isSilenced: (subjects) => this.silences.until({ subjects }) !== null });
-    const queuing = {
-      ...common,
+    const common = {
+      ...parts,
+      subscribers,
+      senders: this.senders,
+      channels: this.#channels,
       // When a silence ends, the finding is checked again and maintenance may still apply.
-      silence: (finding: Finding) => this.silences.until(finding) ?? this.maintenance.until(finding),
+      silence: (finding: Finding) => this.silences.until(finding) ?? this.maintenance.until(finding.headline),
       onQueued: () => this.#deliverer.wake(),
     };
-    this.repeater = new AlertRepeater(queuing);
+    this.owners = new SubscriptionOwners({ ...common, list: () => this.list(null), onChanged: () => this.#followUp() });
+    this.links = new UnsubscribeLinks({ ...common, remove: (id) => this.remove(id) });
+    this.checks = new ChannelChecks(common);
+    const gate = new DeliveryGate(common);
+    this.#resender = new AlertResender({ ...common, gate, sender: this.senders.alertmanager });
+    this.#deliverer = new AlertDeliverer({ ...common, gate, wasSentDirectly: (each) => this.direct.hasSent(each) });
+    this.direct = new DirectAlerts({ ...common, isSilenced: (fact) => this.#isSilenced(fact) });
+    this.followUps = new FollowUps(common);
     this.#queue = new AlertQueue({
-      ...queuing,
+      ...common,
       hasSeveralMachines: () => hasSeveralMachines(parts.membership?.nodes ?? []),
     });
+  }
+
+  #isSilenced({ kind, subject, node }: IncidentFact): boolean {
+    if (this.silences.until({ subjects: node === undefined ? [subject] : [subject, node] }) !== null) return true;
+    return node !== undefined && adviceFor(kind).isDowntime === true && this.maintenance.until({ away: node }) !== null;
   }
 
   /** Resumes after the last event that was read. */
@@ -113,12 +122,12 @@ export class Alerts {
     this.senders.xmpp.open();
     this.#deliverer.start();
     this.#resender.start(this.#parts.resendMs);
-    this.#regularly("critical incidents could not be repeated", () => this.repeater.poll(Date.now()));
+    this.#regularly("open incidents could not be followed up", () => this.followUps.poll(Date.now()), FOLLOW_UP_MS);
     this.#regularly("alert channels could not be checked", () => this.checks.poll(performance.now()));
     this.#regularly("the owners of subscriptions could not be checked", () => this.owners.sync());
   }
 
-  #regularly(failure: string, work: () => Promise<void>): void {
+  #regularly(failure: string, work: () => Promise<void>, everyMs = POLL_MS): void {
     let isRunning = false;
     const run = async (): Promise<void> => {
       if (isRunning) return;
@@ -126,7 +135,7 @@ export class Alerts {
       await work().catch((error: unknown) => this.#parts.log.warn({ error: messageOf(error) }, `${failure}; retrying`));
       isRunning = false;
     };
-    this.#timers.push(setInterval(run, POLL_MS));
+    this.#timers.push(setInterval(run, everyMs));
   }
 
   /** Resolves when the sends in progress are recorded. */
@@ -159,28 +168,17 @@ export class Alerts {
   /** To be called when a silence ends early. */
   notifySilenced(): void {
     this.#queue.notifySilenced();
+    this.#followUp();
   }
 
-  /** The subscription that this unsubscribe link belongs to. */
-  async holderOf({ subscriptionId, token }: { subscriptionId: string; token: string }): Promise<Subscription> {
-    if (!isUnsubscribeToken(this.#parts.webhookKey, subscriptionId, token))
-      throw new AdministrationError("not-found", "This link does not belong to a subscription.");
-    return this.#one(subscriptionId);
+  /** Somebody may be owed an alert now. If this fails, the next poll does it. */
+  #followUp(): void {
+    this.followUps.poll(Date.now()).catch(() => undefined);
   }
 
-  /** Unsubscribes by a message's link, without a login. Audited first. Refuses an invalid link. */
-  async unsubscribe(link: { subscriptionId: string; token: string }, audit: AuditTrail): Promise<void> {
-    const { owner, address } = await this.holderOf(link);
-    const actor = { name: owner, role: "viewer", via: "console" } as const;
-    const detail = JSON.stringify({ by: "the link of a message" });
-    const record = { actor, action: "subscriptions.unsubscribe", subject: address, reason: null, detail };
-    await audited(audit, record, () => this.remove(link.subscriptionId));
-  }
-
-  /** One owner's subscriptions, or all if `owner` is null. */
-  async list(owner: string | null): Promise<Subscription[]> {
-    const rows = await this.#parts.database.answering((store) => store.subscriptions.list(owner));
-    return rows.map((row) => toSubscription(row, this.#subscribers, owner));
+  async list(viewer: Viewer | null): Promise<Subscription[]> {
+    const rows = await this.#parts.database.answering((store) => store.subscriptions.list(viewer?.owner ?? null));
+    return rows.map((row) => toSubscription(row, this.#subscribers, viewer));
   }
 
   /** Sends a verification code through the channel itself. */
@@ -238,13 +236,33 @@ export class Alerts {
     if (outcome === "wrong-code")
       throw new AdministrationError("invalid", "This is not the code that was sent.", "code");
     if (outcome === "void") throw new AdministrationError("refused", "Too many wrong codes: send a new code.", "code");
+    return this.#changed(subscriptionId);
+  }
+
+  /** @param until null: until it is resumed */
+  async pause(subscriptionId: string, until: Date | null): Promise<Subscription> {
+    await this.#row(subscriptionId);
+    if (until !== null && until.getTime() <= Date.now())
+      throw new AdministrationError("invalid", "expected a time in the future", "until");
+    await this.#subscribers.setOptions(subscriptionId, { pausedUntil: until?.toISOString() ?? null });
+    return this.#changed(subscriptionId);
+  }
+
+  async resume(subscriptionId: string): Promise<Subscription> {
+    await this.#row(subscriptionId);
+    await this.#subscribers.setOptions(subscriptionId, { pausedUntil: undefined });
+    return this.#changed(subscriptionId);
+  }
+
+  async #changed(subscriptionId: string): Promise<Subscription> {
+    this.#followUp();
     await this.direct.refresh();
     return this.#one(subscriptionId);
   }
 
   async remove(subscriptionId: string): Promise<void> {
-    const removed = await this.#parts.database.answering((store) => store.subscriptions.remove(subscriptionId));
-    if (!removed) throw new AdministrationError("not-found", "There is no such subscription.", "subscriptionId");
+    const address = withoutToken((await this.#row(subscriptionId)).address);
+    await this.#parts.database.answering((store) => store.subscriptions.remove(subscriptionId, address, new Date()));
     await this.direct.refresh();
     this.senders.alertmanager.forget(subscriptionId);
     void this.#channels.removed(subscriptionId);
@@ -262,15 +280,16 @@ export class Alerts {
       await store.outbox.reschedule(subscriptionId, afterMinutes);
     });
     this.#deliverer.wake();
-    await this.direct.refresh();
-    return this.#one(subscriptionId);
+    return this.#changed(subscriptionId);
   }
 
   /** A new address gets a subscription of its own: the signing key and unsubscribe links of the old one must stop working. */
   async replace(subscriptionId: string, request: NewSubscription, actor: Actor): Promise<Subscription> {
-    const added = await this.add(request, actor);
+    const pausedUntil = this.#subscribers.pauseOf(subscriptionId)?.until;
+    const { subscriptionId: added } = await this.add(request, actor);
+    await this.#subscribers.setOptions(added, { pausedUntil });
     await this.remove(subscriptionId);
-    return added;
+    return this.#one(added);
   }
 
   /** The sender of this channel was reconfigured, so its deliveries need not wait for their back-off. */
@@ -294,15 +313,22 @@ export class Alerts {
   }
 
   /** Newest first. `after`: the last delivery of the previous page. */
-  async deliveries(owner: string | null, limit: number, after?: string): Promise<Delivery[]> {
+  async deliveries(viewer: Viewer | null, limit: number, after?: string): Promise<Delivery[]> {
+    const owner = viewer?.owner ?? null;
     const rows = await this.#parts.database.answering((store) => store.outbox.list({ owner, limit, after }));
-    return rows.map((row) => toDelivery(row, owner));
+    return rows.map((row) => toDelivery(row, viewer));
   }
 
-  async #one(subscriptionId: string): Promise<Subscription> {
+  async #row(subscriptionId: string): Promise<AlertSubscription> {
     const row = await this.#parts.database.answering((store) => store.subscriptions.get(subscriptionId));
     if (!row) throw new AdministrationError("not-found", "There is no such subscription.", "subscriptionId");
-    return toSubscription(row, this.#subscribers, row.owner);
+    return row;
+  }
+
+  /** As its owner sees it. */
+  async #one(subscriptionId: string): Promise<Subscription> {
+    const row = await this.#row(subscriptionId);
+    return toSubscription(row, this.#subscribers, { name: row.owner, owner: row.owner });
   }
 
   async #enqueue(delivery: NewDelivery): Promise<void> {

@@ -3,13 +3,13 @@
  * never switched off: alerts are still sent to it, and the first message that arrives clears the flag and closes the incident.
  */
 import type { AlertSubscription } from "@redoubt/database";
-import { shownAddress } from "@redoubt/delivery";
+import { replyCode } from "@redoubt/delivery";
 import { serialQueue } from "../../../runtime/async/promises.ts";
 import type { Incidents } from "../../incidents/records/incidents.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
+import { nameOf } from "./subscribers/views.ts";
 
 const KIND = "alerts-undelivered";
-const REPLY_MAX = 120;
 const keyOf = (subscriptionId: string): string => `${KIND}:${subscriptionId}`;
 
 export class DeadChannels {
@@ -27,22 +27,24 @@ export class DeadChannels {
     return this.#inOrder(() => this.#flag(subscription, problem));
   }
 
-  async #flag({ id, channel, address, owner, verifiedAt }: AlertSubscription, problem: string): Promise<void> {
+  async #flag(subscription: AlertSubscription, problem: string): Promise<void> {
+    const { id, verifiedAt } = subscription;
     const exists = await this.#database.persistently((store) => store.subscriptions.flag(id, problem, new Date()));
     // It was removed during the send, so nothing would ever close an incident about it.
     if (!exists) return;
     // An unverified address raises no incident: its owner sees the error where they entered it.
     if (verifiedAt === null) return;
-    const subject = shownAddress(channel, address);
-    const title = `Alerts do not reach ${subject} (${channel}, ${owner}): ${problem.slice(0, REPLY_MAX)}`;
+    // Every role and every subscriber reads the incident, so it has neither the address nor the receiver's words.
+    const text = replyCode(problem);
+    const title = `Alerts do not reach the ${nameOf(subscription)}: ${text}`;
     const evidence = { subscriptionId: id };
     await this.#incidents.report({
       key: keyOf(id),
       kind: KIND,
       title,
       severity: "warning",
-      subject,
-      text: problem,
+      subject: `subscription ${id.slice(0, 8)}`,
+      text,
       evidence,
     });
   }

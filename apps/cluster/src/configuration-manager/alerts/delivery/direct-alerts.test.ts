@@ -20,7 +20,7 @@ async function setUp(subscriptions: readonly object[], isAccepted = () => true) 
       },
     },
     subscribers: { wants: ({ owner }) => owner !== "disabled" },
-    isSilenced: (subjects) => subjects.includes("silenced"),
+    isSilenced: ({ subject }) => subject === "silenced",
     clusterName: "test",
     log: { warn: () => undefined },
   });

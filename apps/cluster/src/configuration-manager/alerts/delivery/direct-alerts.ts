@@ -5,6 +5,7 @@
  */
 import { randomUUID } from "node:crypto";
 import type { AlertSubscription, ClaimedDelivery } from "@redoubt/database";
+import { replyCode } from "@redoubt/delivery";
 import { type IncidentFact, subjectLine, topicsOfKind } from "@redoubt/protocol";
 import { withReadableTimes } from "@redoubt/shared";
 import type { Logger } from "pino";
@@ -30,7 +31,7 @@ export interface DirectAlertParts {
   readonly recorded?: (() => readonly AlertSubscription[] | undefined) | undefined;
   readonly senders: Pick<AlertSenders, "send">;
   readonly subscribers: Pick<Subscribers, "wants">;
-  readonly isSilenced: (subjects: readonly string[]) => boolean;
+  readonly isSilenced: (fact: IncidentFact) => boolean;
   readonly clusterName: string;
   readonly log: Pick<Logger, "warn">;
 }
@@ -118,7 +119,7 @@ export class DirectAlerts {
     const facts = [...this.#incidents.values()]
       .map(({ fact }) => fact)
       .filter(({ kind }) => this.#parts.subscribers.wants(subscription, topicsOfKind(kind)))
-      .filter(({ subject, node }) => !this.#parts.isSilenced(node === undefined ? [subject] : [subject, node]));
+      .filter((fact) => !this.#parts.isSilenced(fact));
     const isRepeated = subscription.channel === "alertmanager" && now - recipient.lastAt >= ALERTMANAGER_REPEAT_MS;
     const headline = facts.find(({ key }) => !recipient.received.has(key)) ?? (isRepeated ? facts[0] : undefined);
     if (headline === undefined) return;
@@ -179,7 +180,7 @@ export class DirectAlerts {
       .send(delivery as ClaimedDelivery)
       .catch((error: unknown) => ({ kind: "retry", reply: String(error) }));
     if (outcome.kind !== "sent")
-      log.warn({ channel: subscription.channel, reply: outcome.reply }, "a direct alert was not delivered");
+      log.warn({ channel: subscription.channel, reply: replyCode(outcome.reply) }, "a direct alert was not delivered");
     return outcome.kind === "sent";
   }
 }

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from "node:crypto";
 import type { ManagerOpening } from "@redoubt/database";
-import type { IncidentGroup } from "@redoubt/protocol";
+import type { Finding } from "@redoubt/protocol";
 import { z } from "zod";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
@@ -47,10 +47,10 @@ export class Maintenance {
   }
 
   /** Until when this incident's alerts are suppressed (epoch milliseconds); null if they are not. */
-  until({ headline }: Pick<IncidentGroup, "headline">): number | null {
+  until({ away }: Pick<Finding["headline"], "away">): number | null {
     const now = new Date().toISOString();
     const ends = this.list().flatMap(({ node, since, until }) =>
-      node === headline.away && since <= now ? [Date.parse(until)] : [],
+      node === away && since <= now ? [Date.parse(until)] : [],
     );
     return ends.length === 0 ? null : Math.max(...ends);
   }

@@ -14,7 +14,12 @@ const queued = (subscriptionId: string, severity: string, notBefore = new Date()
   eventNumber: null,
   dedupeKey: `${subscriptionId}:${randomUUID()}`,
   subject: severity,
-  message: { purpose: "event", subject: severity, text: "", event: { kind: "host.unblocked", severity } },
+  message: {
+    purpose: "event",
+    subject: severity,
+    text: "",
+    event: { kind: "host.unblocked", severity, at: new Date() },
+  },
   notBefore,
   createdAt: notBefore,
 });
@@ -30,6 +35,8 @@ test("24 mails reach a server that takes three at a time over three connections,
   });
   const ids: string[] = [];
   for (let user = 0; user < 8; user++) ids.push(await world.insert("email", `user${user}@example.org`));
+  for (const id of ids)
+    await world.alerts.update(id, { kinds: ["host.unblocked"], minimumSeverity: "info", afterMinutes: 0 });
   const before = server.connections;
   await world.enqueue([...ids, ...ids, ...ids].map((id) => queued(id, "warning")));
   await waitUntil(async () => (await world.rows()).every(({ state }) => state === "sent"), "all mails");
@@ -46,6 +53,7 @@ test("a critical alert is claimed before a hundred older ones", async () => {
   ]);
   const claimed = await world.database.answering(({ outbox }) => outbox.claim("other", 1, at(7), at(8)));
   expect(claimed.map(({ subject }) => subject)).toEqual(["critical"]);
+  await world.database.answering(({ outbox }) => outbox.drop(claimed[0]?.id ?? "", "other"));
 });
 
 test("429 uses up no attempt, flags nobody, and is waited for even when the incident is resolved meanwhile", async () => {

@@ -1,11 +1,11 @@
 /** Alert subscriptions, their deliveries and silences. Everybody manages their own subscriptions; administrators see everybody's. */
 import {
+  addressHint,
   addressProblem,
   MESSENGERS,
   type Messenger,
   mailboxOf,
   mailboxSchema,
-  shownAddress,
   xmppAddress,
 } from "@redoubt/delivery";
 import { alertTopics, type FeedEventKind, feedEventSchema, feedSeveritySchema } from "@redoubt/shared";
@@ -17,6 +17,7 @@ import { ownerSeenBy } from "../../api/permissions.ts";
 import { queryOf, type Route } from "../../api/server.ts";
 import { change, read } from "../../api/trpc.ts";
 import type { Alerts } from "./alerts.ts";
+import type { Viewer } from "./subscribers/views.ts";
 import type { Subscription } from "./types.ts";
 
 const eventKinds: ReadonlySet<string> = new Set(feedEventSchema.options.map((option) => option.shape.kind.value));
@@ -92,9 +93,24 @@ const verifyInput = oneInput.extend({
     .regex(/^[0-9]{6,10}$/, "expected the digits of the code that was sent"),
 });
 
+const time = z.iso
+  .datetime({ offset: true, error: "expected a time such as 2026-01-31T22:00:00Z" })
+  .transform((text) => new Date(text));
+/** Longest pause of a subscription that ends by itself. @limit Administration */
+const PAUSE_MAX_MS = 365 * 24 * 3_600_000;
+const pauseInput = oneInput.extend({
+  /** Null: until it is resumed. */
+  until: time
+    .refine((until) => until.getTime() - Date.now() <= PAUSE_MAX_MS, "expected a time within a year")
+    .nullable()
+    .default(null),
+});
+
+const viewerOf = (actor: Actor): Viewer => ({ name: actor.name, owner: ownerSeenBy(actor) });
+
 /** Refuses as "not found", so that nobody learns which subscriptions others have. */
 async function requireOwn(alerts: Alerts, actor: Actor, subscriptionId: string): Promise<Subscription> {
-  const visible = await alerts.list(ownerSeenBy(actor));
+  const visible = await alerts.list(viewerOf(actor));
   const found = visible.find((subscription) => subscription.subscriptionId === subscriptionId);
   if (!found) throw new TRPCError({ code: "NOT_FOUND", message: "subscriptionId: no such subscription" });
   return found;
@@ -105,7 +121,8 @@ async function update(alerts: Alerts, actor: Actor, input: z.infer<typeof update
   const { minimumSeverity = before.minimumSeverity, kinds = before.kinds, afterMinutes = before.afterMinutes } = input;
   const { topics = before.topics, repeatMinutes = before.repeatMinutes } = input;
   const filter = { minimumSeverity, kinds, afterMinutes, topics, repeatMinutes };
-  if (input.address === undefined) return alerts.update(input.subscriptionId, filter);
+  if (input.address === undefined)
+    return { ...(await alerts.update(input.subscriptionId, filter)), address: before.address };
   // A verified address acts for its owner when it acknowledges an incident.
   if (before.owner !== actor.name)
     throw new TRPCError({ code: "FORBIDDEN", message: "Only the owner of a subscription can change its address." });
@@ -116,20 +133,35 @@ async function update(alerts: Alerts, actor: Actor, input: z.infer<typeof update
 
 const ofOne = (input: { subscriptionId: string }) => ({ subject: input.subscriptionId });
 
+/** Acts on a subscription that the caller may see, and answers with its address as the caller may see it. */
+const onOwn =
+  <Input extends { subscriptionId: string }, Answer extends { address: string }>(
+    alerts: Alerts,
+    act: (input: Input) => Promise<Answer>,
+  ) =>
+  async ({ ctx, input }: { ctx: { actor: Actor }; input: Input }): Promise<Answer> => {
+    const { address: shown } = await requireOwn(alerts, ctx.actor, input.subscriptionId);
+    return { ...(await act(input)), address: shown };
+  };
+
 export const subscriptionProcedures = (alerts: Alerts) => ({
-  list: read("subscription.own").query(({ ctx }) => alerts.list(ownerSeenBy(ctx.actor))),
+  list: read("subscription.own").query(({ ctx }) => alerts.list(viewerOf(ctx.actor))),
   add: change("subscription.own", addInput, ({ channel, address: target }) => ({
-    subject: shownAddress(channel, target),
+    subject: `${channel} to ${addressHint(target)}`,
   })).mutation(({ ctx, input }) => alerts.add(input, ctx.actor)),
   update: change("subscription.own", updateInput, ofOne).mutation(({ ctx, input }) => update(alerts, ctx.actor, input)),
-  verify: change("subscription.own", verifyInput, ofOne).mutation(async ({ ctx, input }) => {
-    await requireOwn(alerts, ctx.actor, input.subscriptionId);
-    return alerts.verify(input);
-  }),
-  resendCode: change("subscription.own", oneInput, ofOne).mutation(async ({ ctx, input }) => {
-    await requireOwn(alerts, ctx.actor, input.subscriptionId);
-    return alerts.resendCode(input.subscriptionId);
-  }),
+  verify: change("subscription.own", verifyInput, ofOne).mutation(
+    onOwn(alerts, (input: z.infer<typeof verifyInput>) => alerts.verify(input)),
+  ),
+  resendCode: change("subscription.own", oneInput, ofOne).mutation(
+    onOwn(alerts, ({ subscriptionId }) => alerts.resendCode(subscriptionId)),
+  ),
+  pause: change("subscription.own", pauseInput, ofOne).mutation(
+    onOwn(alerts, ({ subscriptionId, until }: z.infer<typeof pauseInput>) => alerts.pause(subscriptionId, until)),
+  ),
+  resume: change("subscription.own", oneInput, ofOne).mutation(
+    onOwn(alerts, ({ subscriptionId }) => alerts.resume(subscriptionId)),
+  ),
   ofUser: read("subscription.all")
     .input(z.object({ email: userInput }))
     .query(({ input }) => alerts.owners.of(input.email)),
@@ -140,13 +172,12 @@ export const subscriptionProcedures = (alerts: Alerts) => ({
     await requireOwn(alerts, ctx.actor, input.subscriptionId);
     return alerts.remove(input.subscriptionId);
   }),
-  testSend: change("subscription.own", oneInput, ofOne).mutation(async ({ ctx, input }) => {
-    await requireOwn(alerts, ctx.actor, input.subscriptionId);
-    return alerts.testSend(input.subscriptionId);
-  }),
+  testSend: change("subscription.own", oneInput, ofOne).mutation(
+    onOwn(alerts, ({ subscriptionId }) => alerts.testSend(subscriptionId)),
+  ),
   deliveries: read("subscription.own")
     .input(z.object({ limit: limitInput, after: identifierInput.optional() }))
-    .query(({ ctx, input }) => alerts.deliveries(ownerSeenBy(ctx.actor), input.limit, input.after)),
+    .query(({ ctx, input }) => alerts.deliveries(viewerOf(ctx.actor), input.limit, input.after)),
 });
 
 const MINUTE_MS = 60_000;
@@ -173,9 +204,6 @@ export const silenceProcedures = (alerts: Alerts, checkSubject: (about: string) 
   })).mutation(({ ctx, input }) => alerts.endSilence(input.silenceId, ctx.actor)),
 });
 
-const time = z.iso
-  .datetime({ error: "expected a time such as 2026-01-31T22:00:00Z" })
-  .transform((text) => new Date(text));
 const windowInput = z
   .object({
     node: nameInput,
@@ -207,9 +235,8 @@ export const unsubscribeRoute = (alerts: Alerts, audit: AuditTrail): Route => ({
     request.resume();
     const query = queryOf(request);
     try {
-      const link = { subscriptionId: query.get("subscription") ?? "", token: query.get("token") ?? "" };
-      await alerts.unsubscribe(link, audit);
-      response.writeHead(200).end('{"unsubscribed":true}');
+      const others = await alerts.links.follow(query.get("subscription") ?? "", query.get("token") ?? "", audit);
+      response.writeHead(200).end(JSON.stringify({ unsubscribed: true, others }));
     } catch (error) {
       const isKnown = error instanceof AdministrationError;
       const status = isKnown && error.code === "not-found" ? 404 : 503;

@@ -35,8 +35,11 @@ export interface NewSubscription {
 export interface Subscription extends NewSubscription {
   topics: AlertTopic[];
   repeatMinutes: number;
-  /** It gets no alerts, because its owner is disabled. */
+  /** It gets no alerts, because its owner is disabled or a pause was asked for. */
   isPaused: boolean;
+  isOwnerDisabled: boolean;
+  /** `until` is null if it lasts until the subscription is resumed. */
+  pause: { until: string | null } | null;
   subscriptionId: string;
   owner: string;
   /** An unverified address gets nothing but its code; deliveries to a flagged one fail, but are still attempted. */

@@ -3,12 +3,14 @@ import { isIPv6 } from "node:net";
 import {
   mailboxSchema,
   oauthChangeSchema,
+  replyCode,
   smsSettingsSchema,
   xmppAddress,
   xmppSettingsSchema,
 } from "@redoubt/delivery";
 import { z } from "zod";
 import { AdministrationError } from "../../api/actor.ts";
+import { isAllowed } from "../../api/permissions.ts";
 import { queryOf, type Route } from "../../api/server.ts";
 import { change, read } from "../../api/trpc.ts";
 import type { ConsoleAddress } from "./console-address.ts";
@@ -67,6 +69,14 @@ interface SenderSettings {
   show(): Promise<Senders>;
 }
 
+/** A server's reply may quote a recipient, and a gateway's URL and body may hold its key. */
+function forEverybody({ mail, xmpp, sms, ...others }: Senders): Senders {
+  const coded = <Sender extends { problem: string | null }>(sender: Sender | null) =>
+    sender && { ...sender, problem: sender.problem && replyCode(sender.problem) };
+  const gateway = sms && { ...sms, url: URL.canParse(sms.url) ? new URL(sms.url).origin : "", body: "" };
+  return { ...others, mail: coded(mail), xmpp: coded(xmpp), sms: coded(gateway) };
+}
+
 export const senderProcedures = (
   consoleAddress: ConsoleAddress,
   senders: SenderSettings,
@@ -76,7 +86,10 @@ export const senderProcedures = (
   nameConsole: change("alert.configure", consoleInput, ({ url }) => ({
     subject: url === undefined ? "trusted proxies" : (url ?? "this machine"),
   })).mutation(({ ctx, input }) => consoleAddress.set(input.url, ctx.actor, input.trustedProxies)),
-  show: read("metadata.read").query(() => senders.show()),
+  show: read("metadata.read").query(async ({ ctx }) => {
+    const shown = await senders.show();
+    return isAllowed(ctx.actor.role, "alert.configure") ? shown : forEverybody(shown);
+  }),
   mailbox: read("mailbox.read").query(() => {
     const { mailbox } = senders.mail;
     if (mailbox === undefined) throw new AdministrationError("refused", "A production cluster has no mailbox.");

@@ -66,7 +66,7 @@ test("an old critical incident comes first, however many are newer", async () =>
 
 test("notes that are added at once are all kept, and need an incident", async () => {
   await Promise.all([records.addNote("2", "first", ada), records.addNote("2", "second", ada)]);
-  expect(await records.activity("2", null)).toMatchObject({
+  expect(await records.activity("2", ada)).toMatchObject({
     notes: [{ by: "ada", text: "first" }, { text: "second" }],
     notifications: [],
   });
@@ -74,9 +74,9 @@ test("notes that are added at once are all kept, and need an incident", async ()
 });
 
 test.each([
-  [null, "+4915112345678"],
-  ["ada", "+4915112345678"],
-  ["bob", "ada"],
-])("the reader %s sees the recipient as %s", async (reader, to) => {
-  expect((await records.activity("1", reader)).notifications).toMatchObject([{ to, state: "queued" }]);
+  ["carl", "admin", "+4915112345678"],
+  ["ada", "viewer", "+4915112345678"],
+  ["bob", "viewer", "ada"],
+] as const)("the reader %s (%s) sees the recipient as %s", async (name, role, to) => {
+  expect((await records.activity("1", { ...ada, name, role })).notifications).toMatchObject([{ to, state: "queued" }]);
 });

@@ -1,6 +1,6 @@
 /** Incidents: single reports, the groups that subscribers are notified of, and their acknowledgement. */
 import type { ClaimedDelivery, GroupFilter, IncidentGroupRow, Incident as IncidentRow } from "@redoubt/database";
-import { shownAddress } from "@redoubt/delivery";
+import { shownAddress, withoutToken } from "@redoubt/delivery";
 import {
   currentHeadline,
   didSentence,
@@ -13,6 +13,7 @@ import {
 import { feedSeverities, feedSeveritySchema } from "@redoubt/shared";
 import { serialQueue } from "../../../runtime/async/promises.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
+import { ownerSeenBy } from "../../api/permissions.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
 import type { Incident, IncidentActivity, IncidentGroup, IncidentNote, IncidentNotification } from "./types.ts";
 
@@ -58,8 +59,7 @@ export class IncidentRecords {
     return [...found.values()].sort((one, other) => urgency(other) - urgency(one)).slice(0, filter.limit);
   }
 
-  /** @param reader whose addresses are shown; null for everybody's */
-  async activity(incidentId: string, reader: string | null): Promise<IncidentActivity> {
+  async activity(incidentId: string, reader: Actor): Promise<IncidentActivity> {
     const rows = await this.#database.answering((store) =>
       store.outbox.aboutIncident(BigInt(incidentId), NOTIFICATIONS_MAX),
     );
@@ -106,12 +106,14 @@ export class IncidentRecords {
   }
 }
 
-function toNotification(row: ClaimedDelivery, reader: string | null): IncidentNotification {
+function toNotification(row: ClaimedDelivery, reader: Actor): IncidentNotification {
   const { id, subject, state, subscription, lastReply } = row;
-  const { owner, channel, address } = subscription;
+  const { channel, address } = subscription;
+  const owner = row.formerOwner ?? subscription.owner;
+  const isOwner = reader.name === subscription.owner;
   return {
     deliveryId: id,
-    to: reader === null || reader === owner ? shownAddress(channel, address) : owner,
+    to: isOwner ? shownAddress(channel, address) : ownerSeenBy(reader) === null ? withoutToken(address) : owner,
     channel,
     subject,
     state: state === "sent" || state === "failed" ? state : lastReply === null ? "queued" : "delayed",

@@ -2,7 +2,6 @@
 import { feedSeveritySchema } from "@redoubt/shared";
 import { z } from "zod";
 import { limitInput, nameInput } from "../../api/inputs.ts";
-import { ownerSeenBy } from "../../api/permissions.ts";
 import { change, read } from "../../api/trpc.ts";
 import type { IncidentRecords } from "./incident-records.ts";
 
@@ -32,7 +31,7 @@ export const incidentProcedures = (incidents: IncidentRecords) => ({
     .query(({ input }) => incidents.group(input.incidentId)),
   activity: read("metadata.read")
     .input(incidentInput)
-    .query(({ ctx, input }) => incidents.activity(input.incidentId, ownerSeenBy(ctx.actor))),
+    .query(({ ctx, input }) => incidents.activity(input.incidentId, ctx.actor)),
   addNote: change("incident.acknowledge", noteInput, ({ incidentId }) => ({ subject: incidentId })).mutation(
     ({ ctx, input }) => incidents.addNote(input.incidentId, input.text, ctx.actor),
   ),

@@ -3,6 +3,7 @@
  * are those that an administrator could order.
  */
 import { type Client, createClient, type Outcome, runLoad } from "@redoubt/client";
+import { SIMULATED_CRASH } from "@redoubt/protocol";
 import { z } from "zod";
 import { LOCAL } from "../../../runtime/configuration/listener-settings.ts";
 import { portsOf } from "../../../runtime/ports.ts";
@@ -130,7 +131,10 @@ export class Tour {
     this.#crashed = server;
     this.#undoOnStop();
     try {
-      await this.#servers.end({ server, kill: true, force: false }, actor);
+      await this.#servers.end(
+        { server, kill: true, force: false },
+        { ...actor, name: SIMULATED_CRASH, via: "console" },
+      );
     } catch (error) {
       this.#crashed = undefined;
       throw error;

@@ -3,7 +3,7 @@
  * is reported when a second check confirms it.
  */
 import type { AlertSubscription } from "@redoubt/database";
-import type { Outcome } from "@redoubt/delivery";
+import { type Outcome, replyCode } from "@redoubt/delivery";
 import type { Incidents } from "../../../incidents/records/incidents.ts";
 import type { AlertSenders } from "../alert-senders.ts";
 import type { DeadChannels } from "../dead-channels.ts";
@@ -87,7 +87,7 @@ export class ChannelChecks {
     return {
       key: channel,
       check: () => (channel === "email" ? senders.mail : senders.xmpp).check(),
-      failed: (problem) => incidents.report({ ...about, title, detail: problem, text: problem }),
+      failed: (problem) => incidents.report({ ...about, title, detail: replyCode(problem), text: replyCode(problem) }),
       passed: () => incidents.close(key, "the login no longer fails"),
     };
   }

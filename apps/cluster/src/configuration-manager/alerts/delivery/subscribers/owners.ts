@@ -22,6 +22,8 @@ interface OwnerParts {
   readonly subscribers: Subscribers;
   readonly channels: Pick<DeadChannels, "removed">;
   readonly list: () => Promise<Subscription[]>;
+  /** Subscriptions may have been resumed. */
+  readonly onChanged: () => void;
 }
 
 const hearsOfOutages = ({ state, isPaused, kinds, topics }: Subscription): boolean =>
@@ -46,11 +48,12 @@ export class SubscriptionOwners {
 
   /** To be called after a user is disabled or enabled, and regularly in case that call was interrupted. */
   sync(): Promise<void> {
-    const { subscribers, channels, list } = this.#parts;
+    const { subscribers, channels, list, onChanged } = this.#parts;
     return this.#inOrder(async () => {
       await subscribers.setPaused(new Map((await this.#accounts()).map(({ name, isDisabled }) => [name, isDisabled])));
       for (const { subscriptionId, isPaused, state } of await list())
-        if (isPaused && state === "flagged") await channels.removed(subscriptionId, "its owner was disabled");
+        if (isPaused && state === "flagged") await channels.removed(subscriptionId, "the subscription is paused");
+      onChanged();
     });
   }
 
@@ -81,9 +84,10 @@ export class SubscriptionOwners {
 
   /** The addresses stay verified. */
   async handOver(order: HandOver): Promise<Subscription[]> {
-    const { database, list } = this.#parts;
+    const { database, list, onChanged } = this.#parts;
     await this.check(order);
     await database.answering((store) => store.subscriptions.setOwner(order.subscriptionIds, order.to));
+    onChanged();
     return (await list()).filter(({ subscriptionId }) => order.subscriptionIds.includes(subscriptionId));
   }
 }

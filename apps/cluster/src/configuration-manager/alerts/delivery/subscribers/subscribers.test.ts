@@ -78,7 +78,7 @@ test("a critical incident is repeated once per interval and address, until it is
     await world.alerts.update(await world.insert(channel, `${hook.url}/${channel}`), { ...FILTER, repeatMinutes: 30 });
   const resolve = await world.attack();
   await settled(4);
-  const pollIn = (minutes: number) => world.alerts.repeater.poll(Date.now() + minutes * MINUTE_MS);
+  const pollIn = (minutes: number) => world.alerts.followUps.poll(Date.now() + minutes * MINUTE_MS);
   await pollIn(29);
   const { silenceId } = await world.alerts.silences.add({ about: null, reason: "test", forMs: MINUTE_MS }, ada);
   await pollIn(31);
@@ -160,12 +160,12 @@ test("a disabled user gets no alerts, not even waiting ones or after a restart, 
   await world.alerts.owners.sync();
   await world.alerts.retryNow("slack");
   await world.attack();
-  await settled(2);
+  await waitUntil(() => hook.got.length === 2, "both alerts");
+  await world.settle();
   expect(hook.paths()).toEqual([`/${ada.name}`, `/${ada.name}`]);
   staff();
   await world.alerts.owners.sync();
-  await world.attack();
-  await settled(5);
+  await waitUntil(() => hook.got.length === 6, "the open incidents that Bob has missed");
 });
 
 test("disabling warns of the last subscriber to outages, and hands over what was chosen or changes nothing", async () => {
@@ -178,7 +178,7 @@ test("disabling warns of the last subscriber to outages, and hands over what was
   await expect(disableBob({ to: "eve@example.org", subscriptionIds: [team] })).rejects.toThrow("No user has");
   await expect(disableBob({ to: "bob@example.org", subscriptionIds: [team] })).rejects.toThrow("another user");
   await expect(disableBob({ to: ada.name, subscriptionIds: [team, "other"] })).rejects.toThrow("no subscription other");
-  expect([disabled.size, (await world.alerts.list(ada.name)).length]).toEqual([0, 1]);
+  expect([disabled.size, (await world.alerts.list({ name: ada.name, owner: ada.name })).length]).toEqual([0, 1]);
   expect((await disableBob()).leavesOutagesUnheard).toBe(true);
   expect(await disableBob({ to: ada.name, subscriptionIds: [team] })).toMatchObject({
     handedOver: [{ subscriptionId: team, owner: ada.name, state: "active", isPaused: false }],

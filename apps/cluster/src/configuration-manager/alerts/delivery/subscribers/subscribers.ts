@@ -1,5 +1,5 @@
 /**
- * Who is alerted of what: each subscription's topics and repeat interval, and the owners whose subscriptions are paused. This is one
+ * Who is alerted of what: each subscription's topics, repeat interval and pause, and the owners whose subscriptions are paused. This is one
  * setting, which is kept in memory, so that it also applies while the manager's or the login database is down.
  */
 import type { AlertSubscription } from "@redoubt/database";
@@ -10,7 +10,12 @@ import type { ManagerDatabase } from "../../../storage/database.ts";
 
 export const SUBSCRIBERS_SETTING = "alerts.subscribers";
 
-const optionsSchema = z.object({ topics: z.array(z.enum(alertTopics)), repeatMinutes: z.int() });
+const optionsSchema = z.object({
+  topics: z.array(z.enum(alertTopics)),
+  repeatMinutes: z.int(),
+  /** Null: until it is resumed. */
+  pausedUntil: z.iso.datetime().nullable().optional(),
+});
 const storedSchema = z
   .object({ options: z.record(z.string(), optionsSchema), pausedOwners: z.array(z.string()) })
   .catch({ options: {}, pausedOwners: [] });
@@ -26,10 +31,13 @@ export const sharesTopic = (chosen: readonly AlertTopic[], topics: readonly Aler
  * The same for subscriptions that reach the same reader. A webhook subscription is a receiver of its own, because it has its own
  * signing key, and Alertmanager merges copies itself.
  */
-export function receiverOf({ id, channel, address }: Pick<AlertSubscription, "id" | "channel" | "address">): string {
-  if (channel === "webhook" || channel === "alertmanager") return id;
-  return `${channel} ${channel === "email" ? address.toLowerCase() : address}`;
+export function receiverOf(subscription: Pick<AlertSubscription, "id" | "channel" | "address">): string {
+  const { id, channel } = subscription;
+  return channel === "webhook" || channel === "alertmanager" ? id : addressKey(subscription);
 }
+
+export const addressKey = ({ channel, address }: Pick<AlertSubscription, "channel" | "address">): string =>
+  `${channel} ${channel === "email" ? address.toLowerCase() : address}`;
 
 export class Subscribers {
   readonly #database: ManagerDatabase;
@@ -51,8 +59,18 @@ export class Subscribers {
     return this.#stored.options[subscriptionId] ?? { topics: [], repeatMinutes: 0 };
   }
 
-  isPaused({ owner }: Pick<AlertSubscription, "owner">): boolean {
+  /** The pause that was asked for, if it has not ended. */
+  pauseOf(subscriptionId: string): { until: string | null } | null {
+    const { pausedUntil: until } = this.optionsOf(subscriptionId);
+    return until === null || (until !== undefined && Date.parse(until) > Date.now()) ? { until } : null;
+  }
+
+  isOwnerDisabled({ owner }: Pick<AlertSubscription, "owner">): boolean {
     return this.#stored.pausedOwners.includes(owner);
+  }
+
+  isPaused(subscription: Pick<AlertSubscription, "id" | "owner">): boolean {
+    return this.isOwnerDisabled(subscription) || this.pauseOf(subscription.id) !== null;
   }
 
   wants(subscription: AlertSubscription, topics: readonly AlertTopic[]): boolean {
@@ -62,13 +80,21 @@ export class Subscribers {
   /** The subscriptions that are verified and not paused. */
   async active(): Promise<Subscriber[]> {
     const rows = await this.#database.persistently((store) => store.subscriptions.active());
-    return rows.filter((row) => !this.isPaused(row)).map((row) => ({ ...row, ...this.optionsOf(row.id) }));
+    return rows.flatMap((row) => this.#ifActive(row) ?? []);
   }
 
-  /** @param options undefined when the subscription is removed */
-  setOptions(subscriptionId: string, options: SubscriberOptions | undefined): Promise<void> {
+  async ifActive(subscriptionId: string): Promise<Subscriber | undefined> {
+    return this.#ifActive(await this.#database.persistently((store) => store.subscriptions.get(subscriptionId)));
+  }
+
+  #ifActive(row: AlertSubscription | null): Subscriber | undefined {
+    return row?.verifiedAt && !this.isPaused(row) ? { ...row, ...this.optionsOf(row.id) } : undefined;
+  }
+
+  /** @param options those that change; undefined when the subscription is removed */
+  setOptions(subscriptionId: string, options: Partial<SubscriberOptions> | undefined): Promise<void> {
     return this.#change(({ options: { [subscriptionId]: _, ...others }, pausedOwners }) => ({
-      options: options ? { ...others, [subscriptionId]: options } : others,
+      options: options ? { ...others, [subscriptionId]: { ...this.optionsOf(subscriptionId), ...options } } : others,
       pausedOwners,
     }));
   }

@@ -1,39 +1,54 @@
-/** Subscriptions and deliveries as the API shows them. `viewer` is the user who asks, or null for an administrator. */
+/** Subscriptions and deliveries as the API shows them. */
 import type { AlertSubscription, ClaimedDelivery } from "@redoubt/database";
-import { shownAddress } from "@redoubt/delivery";
+import { shownAddress, withoutToken } from "@redoubt/delivery";
 import type { FeedEventKind, FeedSeverity } from "@redoubt/shared";
 import { alertChannels, type Delivery, type Subscription } from "../types.ts";
 import type { Subscribers } from "./subscribers.ts";
 
-const shownReceiver = ({ channel, address }: Pick<AlertSubscription, "channel" | "address">) => ({
+/** The user who asks. Null stands for the manager itself. */
+export interface Viewer {
+  readonly name: string;
+  /** Whose subscriptions they see; null for everybody's. */
+  readonly owner: string | null;
+}
+
+const shownReceiver = ({ channel, address, owner }: AlertSubscription, viewer: Viewer | null) => ({
   channel: alertChannels.find((each) => each === channel) ?? "email",
-  address: shownAddress(channel, address),
+  address: viewer?.name === owner ? shownAddress(channel, address) : withoutToken(address),
 });
 
-export function toSubscription(row: AlertSubscription, subscribers: Subscribers, viewer: string | null): Subscription {
+/** How incidents name a subscription, without its address. */
+export const nameOf = ({ id, channel, owner }: AlertSubscription): string =>
+  `${channel} subscription ${id.slice(0, 8)} of ${owner}`;
+
+export function toSubscription(row: AlertSubscription, subscribers: Subscribers, viewer: Viewer | null): Subscription {
+  const { topics, repeatMinutes } = subscribers.optionsOf(row.id);
   return {
     subscriptionId: row.id,
     owner: row.owner,
-    ...shownReceiver(row),
+    ...shownReceiver(row, viewer),
     minimumSeverity: row.minimumSeverity as FeedSeverity,
     afterMinutes: row.afterMinutes,
     kinds: row.events as FeedEventKind[],
-    ...subscribers.optionsOf(row.id),
+    topics,
+    repeatMinutes,
     state: row.flaggedAt !== null ? "flagged" : row.verifiedAt === null ? "unverified" : "active",
     isPaused: subscribers.isPaused(row),
+    isOwnerDisabled: subscribers.isOwnerDisabled(row),
+    pause: subscribers.pauseOf(row.id),
     createdAt: row.createdAt.toISOString(),
     verifiedAt: row.verifiedAt?.toISOString() ?? null,
     flaggedBecause: row.flaggedBecause && replyFor(viewer, row, row.flaggedBecause),
   };
 }
 
-export function toDelivery(row: ClaimedDelivery, viewer: string | null): Delivery {
+export function toDelivery(row: ClaimedDelivery, viewer: Viewer | null): Delivery {
   const attempts = Array.isArray(row.attemptLog) ? (row.attemptLog as Delivery["attempts"]) : [];
   const isWaiting = row.state === "queued" || row.state === "sending";
   return {
     deliveryId: row.id,
     subscriptionId: row.subscriptionId,
-    ...shownReceiver(row.subscription),
+    ...shownReceiver(row.subscription, viewer),
     purpose: row.purpose === "event" || row.purpose === "test" ? row.purpose : "verification",
     eventNumber: row.eventNumber === null ? null : Number(row.eventNumber),
     subject: row.subject,
@@ -45,7 +60,7 @@ export function toDelivery(row: ClaimedDelivery, viewer: string | null): Deliver
 }
 
 /** Anybody can subscribe any URL. Without this, the error body of an internal service could be read that way. */
-function replyFor(viewer: string | null, { address, verifiedAt }: AlertSubscription, reply: string): string {
-  const isWithheld = viewer !== null && verifiedAt === null && /^http:/i.test(address);
+function replyFor(viewer: Viewer | null, { address, verifiedAt }: AlertSubscription, reply: string): string {
+  const isWithheld = Boolean(viewer?.owner) && verifiedAt === null && /^http:/i.test(address);
   return isWithheld ? reply.replace(/\b(\d{3}(?: [A-Za-z' -]+)?): .*/s, "$1") : reply;
 }
