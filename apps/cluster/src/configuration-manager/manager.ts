@@ -221,18 +221,9 @@ export class Manager {
     this.rejuvenation = new Rejuvenation(this);
     this.rotation = new Rotation(this);
     const request: IndexBuildParts["request"] = (order) => this.effects.requests.request(order);
-    const folder = layout.applications;
     const history = () => this.storedData.history;
-    const objects = (type: string) => objectsOf(type, history());
-    this.applications = new ApplicationVersions({
-      ...common,
-      folder,
-      regulator,
-      state: this.state,
-      request,
-      history,
-      objects,
-    });
+    const stored = { folder: layout.applications, history, objects: (type: string) => objectsOf(type, history()) };
+    this.applications = new ApplicationVersions({ ...common, ...stored, regulator, state: this.state, request });
     this.blocks = new Blocks({ database, regulator, exemptAddresses: () => neverBlocked(cluster) });
     this.rules = new Rules(this);
     this.signatures = new Signatures(this);
