@@ -1,13 +1,12 @@
 "use client";
 /** The prerequisites for useful alerts: servers that accept the messages, and links that work. */
 import { useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { ConsoleReach, MailServer, SmsGateway, XmppSender } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { NameLink } from "@/ui/link";
 import { PageHeader } from "@/ui/page";
 import { Status } from "@/ui/status";
@@ -33,27 +32,22 @@ function useConsoleReach() {
 export function LocalLinks() {
   const { data } = useConsoleReach();
   const mayChange = usePermission("alert.configure");
-  const [isOpen, setOpen] = useState(false);
+  if (!data?.isLocal) return null;
   return (
-    <>
-      {data?.isLocal && (
-        <Banner
-          tone="warn"
-          className="mb-6"
-          title="Links in alerts work only on the cluster’s own machine"
-          action={
-            mayChange && (
-              <Button size="sm" onClick={() => setOpen(true)}>
-                Set address…
-              </Button>
-            )
-          }
-        >
-          They point to {inert(data.url)}. Set the public address of this console.
-        </Banner>
-      )}
-      {isOpen && data !== undefined && <ConsoleAddressDialog reach={data} onClose={() => setOpen(false)} />}
-    </>
+    <Banner
+      tone="warn"
+      className="mb-6"
+      title="Links in alerts work only on the cluster’s own machine"
+      action={
+        mayChange && (
+          <DialogButton size="sm" dialog={(close) => <ConsoleAddressDialog reach={data} onClose={close} />}>
+            Set address…
+          </DialogButton>
+        )
+      }
+    >
+      They point to {inert(data.url)}. Set the public address of this console.
+    </Banner>
   );
 }
 

@@ -1,6 +1,6 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
+import { createSerializer, useQueryStates } from "nuqs";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import { plural } from "@/text/format";
@@ -8,12 +8,12 @@ import { Empty, Section } from "@/ui/page";
 import { Pages } from "@/ui/pages";
 import { Unavailable } from "@/ui/unavailable";
 import { DeliveriesTable } from "./deliveries-table";
-import { deliveriesPageInput, deliveriesPerPage } from "./inputs";
+import { deliveriesPageInput, deliveriesParsers, deliveriesPerPage } from "./inputs";
 
 const path = "/alerts/channels";
 
 export function Deliveries() {
-  const input = deliveriesPageInput(useSearchParams().get("after"));
+  const input = deliveriesPageInput(useQueryStates(deliveriesParsers)[0]);
   const { data, error } = useQuery({
     ...useTRPC().subscriptions.deliveries.queryOptions(input),
     refetchInterval: beatMs,
@@ -39,7 +39,7 @@ export function Deliveries() {
           shown={`${plural(shown.length, "delivery", "deliveries")} on this page`}
           first={input.after ? `${path}#deliveries` : null}
           firstTitle="Newest"
-          next={last ? `${path}?${new URLSearchParams({ after: last.deliveryId })}#deliveries` : null}
+          next={last ? `${createSerializer(deliveriesParsers)(path, { after: last.deliveryId })}#deliveries` : null}
           nextTitle="Older"
         />
       )}

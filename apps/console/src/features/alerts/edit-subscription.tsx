@@ -1,62 +1,86 @@
 "use client";
-import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { useState } from "react";
+import { useMutation } from "@tanstack/react-query";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Subscription } from "@/live/types";
+import { toLocalInput } from "@/text/format";
 import { inert } from "@/text/inert";
 import { TextField } from "@/ui/field";
-import { FormDialog } from "../shell/form-dialog";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { useOwnName } from "../shell/use-permission";
 import { channelTexts } from "./channels";
-import { type Filter, FilterFields } from "./filter-fields";
+import { FilterFields, filterOf, type SubscriptionValues } from "./filter-fields";
 
-export function EditSubscription({ subscription, onClose }: { subscription: Subscription; onClose: () => void }) {
+interface DialogProps {
+  readonly subscription: Subscription;
+  readonly onClose: () => void;
+}
+
+const nameOf = ({ channel, address }: Subscription) => (
+  <span className="wrap-anywhere">
+    {channelTexts[channel].title}: {inert(address)}
+  </span>
+);
+
+export function EditSubscription({ subscription, onClose }: DialogProps) {
   const { subscriptionId, channel, owner, minimumSeverity, afterMinutes, topics, repeatMinutes } = subscription;
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
   const isOwn = useOwnName() === owner;
-  const [filter, setFilter] = useState<Filter>({ minimumSeverity, afterMinutes, topics, repeatMinutes });
-  const [address, setAddress] = useState("");
-  const update = useMutation(
-    trpc.subscriptions.update.mutationOptions({
-      onSuccess: onClose,
-      onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.subscriptions.pathKey() }),
-    }),
-  );
-  const { title, type, placeholder } = channelTexts[channel];
+  const times = { afterMinutes: String(afterMinutes), repeatMinutes: String(repeatMinutes) };
+  const form = useForm<SubscriptionValues>({ channel, address: "", minimumSeverity, topics, ...times });
+  const update = useMutation(trpc.subscriptions.update.mutationOptions(useRefresh(trpc.subscriptions.pathKey(), onClose)));
+  const { type, placeholder } = channelTexts[channel];
   return (
     <FormDialog
       title="Edit subscription"
-      description={
-        <span className="break-all">
-          {title}: {inert(subscription.address)}
-        </span>
-      }
+      description={nameOf(subscription)}
       action="Save"
-      sending={update}
-      onSend={() => update.mutate({ subscriptionId, ...filter, ...(address.trim() !== "" && { address }) })}
+      form={form}
+      onSend={(values) =>
+        update.mutateAsync({ subscriptionId, ...filterOf(values), address: values.address.trim() || undefined })
+      }
       onClose={onClose}
     >
-      {(problems) => (
-        <>
-          <div className="grid items-start gap-4 sm:grid-cols-2">
-            <FilterFields filter={filter} onChange={setFilter} />
-          </div>
-          {isOwn && (
-            <TextField
-              label="New address"
-              type={type}
-              placeholder={placeholder}
-              hint="Leave empty to keep the current one. A new address replaces it at once, and gets alerts after you verify it."
-              value={address}
-              onChange={(event) => setAddress(event.target.value)}
-              error={problems.address}
-              autoComplete="off"
-              spellCheck={false}
-            />
-          )}
-        </>
+      <div className="grid items-start gap-4 sm:grid-cols-2">
+        <FilterFields form={form} />
+      </div>
+      {isOwn && (
+        <TextField
+          label="New address"
+          type={type}
+          placeholder={placeholder}
+          hint="Leave empty to keep the current one. A new address replaces it at once, and gets alerts after you verify it."
+          autoComplete="off"
+          spellCheck={false}
+          {...form.field("address")}
+        />
       )}
+    </FormDialog>
+  );
+}
+
+export function PauseSubscription({ subscription, onClose }: DialogProps) {
+  const trpc = useTRPC();
+  const form = useForm({ until: "" });
+  const pause = useMutation(trpc.subscriptions.pause.mutationOptions(useRefresh(trpc.subscriptions.pathKey(), onClose)));
+  const { subscriptionId } = subscription;
+  return (
+    <FormDialog
+      title="Pause subscription"
+      description={nameOf(subscription)}
+      action="Pause"
+      form={form}
+      onSend={({ until }) => pause.mutateAsync({ subscriptionId, until: until ? new Date(until).toJSON() : null })}
+      onClose={onClose}
+    >
+      <TextField
+        label="Until"
+        type="datetime-local"
+        min={toLocalInput(Date.now())}
+        hint="Leave empty to pause it until you resume it. It then gets the open incidents that nobody has acknowledged."
+        {...form.field("until")}
+      />
     </FormDialog>
   );
 }

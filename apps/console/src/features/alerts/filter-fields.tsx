@@ -2,14 +2,26 @@
 /** Which alerts a subscription gets, and when: the same fields for a new subscription and for an edited one. */
 import { type AlertTopic, type FeedSeverity, feedSeverities } from "@redoubt/shared";
 import { SelectField } from "@/ui/field";
+import type { FormState } from "@/ui/forms/use-form";
+import type { Channel } from "./channels";
 import { TopicFields } from "./topic-fields";
 
-export interface Filter {
-  readonly minimumSeverity: FeedSeverity;
-  readonly afterMinutes: number;
-  readonly topics: AlertTopic[];
-  readonly repeatMinutes: number;
+export interface SubscriptionValues {
+  channel: Channel;
+  address: string;
+  minimumSeverity: FeedSeverity;
+  afterMinutes: string;
+  /** Empty: the channel's usual interval. */
+  repeatMinutes: string;
+  topics: AlertTopic[];
 }
+
+export const filterOf = ({ channel, minimumSeverity, afterMinutes, repeatMinutes, topics }: SubscriptionValues) => ({
+  minimumSeverity,
+  afterMinutes: Number(afterMinutes),
+  repeatMinutes: Number(repeatMinutes || (channel === "webhook" || channel === "alertmanager" ? 0 : 60)),
+  topics,
+});
 
 export const severityTitles: Readonly<Record<FeedSeverity, string>> = {
   info: "Everything",
@@ -34,30 +46,24 @@ const choicesOf = (usual: readonly number[], current: number, titleOf: (minutes:
     .sort((one, other) => one - other)
     .map((minutes) => ({ value: String(minutes), label: titleOf(minutes) }));
 
-export function FilterFields({ filter, onChange }: { filter: Filter; onChange: (filter: Filter) => void }) {
-  const { minimumSeverity, afterMinutes, topics, repeatMinutes } = filter;
-  const severityOf = (value: string) => feedSeverities.find((each) => each === value) ?? minimumSeverity;
+export function FilterFields({ form }: { form: FormState<SubscriptionValues> }) {
+  const { afterMinutes, topics, repeatMinutes } = filterOf(form.values);
   return (
     <>
       <SelectField
         label="Severity"
-        value={minimumSeverity}
-        onChange={(event) => onChange({ ...filter, minimumSeverity: severityOf(event.target.value) })}
+        {...form.field("minimumSeverity")}
         options={feedSeverities.map((severity) => ({ value: severity, label: severityTitles[severity] }))}
       />
-      <SelectField
-        label="Notify"
-        value={String(afterMinutes)}
-        onChange={(event) => onChange({ ...filter, afterMinutes: Number(event.target.value) })}
-        options={choicesOf(delays, afterMinutes, delayTitle)}
-      />
+      <SelectField label="Notify" {...form.field("afterMinutes")} options={choicesOf(delays, afterMinutes, delayTitle)} />
       <SelectField
         label="Repeat critical alerts"
+        name="repeatMinutes"
         value={String(repeatMinutes)}
-        onChange={(event) => onChange({ ...filter, repeatMinutes: Number(event.target.value) })}
+        onChange={({ target }) => form.setValue("repeatMinutes", target.value)}
         options={choicesOf(intervals, repeatMinutes, repeatTitle)}
       />
-      <TopicFields topics={topics} onChange={(chosen) => onChange({ ...filter, topics: chosen })} />
+      <TopicFields topics={topics} onChange={(chosen) => form.setValue("topics", chosen)} />
     </>
   );
 }

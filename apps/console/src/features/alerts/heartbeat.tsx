@@ -2,19 +2,17 @@
 /** The heartbeat to an outside monitor: its state and its settings. */
 import { durationText } from "@redoubt/shared";
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { formatDuration } from "@/text/format";
 import { inert } from "@/text/inert";
-import { Banner } from "@/ui/banner";
 import { TextField } from "@/ui/field";
-import { ConfirmButton } from "@/ui/forms/confirm";
-import { DurationField, secondsOf } from "@/ui/forms/duration-field";
+import { DurationField, secondsOf } from "@/ui/forms/fields";
+import { useForm } from "@/ui/forms/use-form";
 import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
-import { FormDialog } from "../shell/form-dialog";
+import { SenderDialog } from "./sender-dialog";
 import { SetUpRow } from "./set-up-row";
 
 type HeartbeatStatus = Answers["monitoring"]["heartbeat"];
@@ -55,11 +53,17 @@ function HeartbeatState({ heartbeat }: { heartbeat: HeartbeatStatus }) {
   );
 }
 
+const removal = {
+  label: "Turn off",
+  question: "Turn the heartbeat off?",
+  consequence: "Its URL is deleted, and the monitor will report the cluster as down.",
+  action: "Turn off",
+};
+
 function HeartbeatDialog({ heartbeat, onClose }: { heartbeat: HeartbeatStatus; onClose: () => void }) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
-  const [address, setAddress] = useState("");
-  const [interval, setInterval] = useState(durationText((heartbeat?.intervalSeconds || 60) * 1_000));
+  const form = useForm({ address: "", intervalSeconds: durationText((heartbeat?.intervalSeconds || 60) * 1_000) });
   const save = useMutation(
     trpc.monitoring.setHeartbeat.mutationOptions({
       onSuccess(status) {
@@ -68,58 +72,29 @@ function HeartbeatDialog({ heartbeat, onClose }: { heartbeat: HeartbeatStatus; o
       },
     }),
   );
-  const failure = save.data?.problem;
   return (
-    <FormDialog
+    <SenderDialog
       title="Heartbeat"
       description="The cluster requests this URL for as long as it serves and can send alerts. Use a monitor that raises an alarm when the requests stop."
-      action={save.isPending ? "Sending…" : "Save and send"}
-      sending={save}
-      onSend={() => save.mutate({ address: address.trim(), intervalSeconds: secondsOf(interval) })}
+      action="Save and send"
+      form={form}
+      onSend={({ address, intervalSeconds }) => save.mutateAsync({ address: address.trim(), intervalSeconds: secondsOf(intervalSeconds) })}
       onClose={onClose}
-      leave={failure ? "Close" : "Cancel"}
+      objectionTitle="Saved, but the first heartbeat was not delivered"
+      objection={save.data?.problem}
+      removal={removal}
+      onRemove={heartbeat === null ? undefined : () => save.mutateAsync(null)}
     >
-      {(problems) => (
-        <>
-          <TextField
-            label="Heartbeat URL"
-            placeholder="https://monitor.example.org/ping/…"
-            hint="It is kept secret and not shown in full again."
-            value={address}
-            autoComplete="off"
-            spellCheck={false}
-            inputMode="url"
-            onChange={(event) => setAddress(event.target.value)}
-            error={problems.address}
-          />
-          <DurationField
-            label="Interval"
-            hint="Such as 30s or 5m."
-            value={interval}
-            onChange={setInterval}
-            error={problems.intervalSeconds}
-          />
-          {failure && (
-            <Banner tone="warn" title="Saved, but the first heartbeat was not delivered" urgent>
-              {inert(failure)}
-            </Banner>
-          )}
-          {heartbeat !== null && (
-            <div>
-              <ConfirmButton
-                size="sm"
-                disabled={save.isPending}
-                question="Turn the heartbeat off?"
-                consequence="Its URL is deleted, and the monitor will report the cluster as down."
-                action="Turn off"
-                onConfirm={() => save.mutate(null)}
-              >
-                Turn off
-              </ConfirmButton>
-            </div>
-          )}
-        </>
-      )}
-    </FormDialog>
+      <TextField
+        label="Heartbeat URL"
+        placeholder="https://monitor.example.org/ping/…"
+        hint="It is kept secret and not shown in full again."
+        autoComplete="off"
+        spellCheck={false}
+        inputMode="url"
+        {...form.field("address")}
+      />
+      <DurationField label="Interval" hint="Such as 30s or 5m." form={form} name="intervalSeconds" />
+    </SenderDialog>
   );
 }

@@ -1,9 +1,9 @@
 "use client";
 import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
 import type { MailServer } from "@/live/types";
 import { SelectField, TextArea, TextField } from "@/ui/field";
+import { type FormState, useForm } from "@/ui/forms/use-form";
 import { SenderDialog } from "./sender-dialog";
 
 /** Each with its usual port. */
@@ -33,7 +33,7 @@ interface Draft {
   readonly clientId: string;
   readonly secret: string;
   readonly tokenUrl: string;
-  readonly authority: string;
+  readonly authorityPem: string;
   readonly certificateName: string;
 }
 
@@ -49,7 +49,7 @@ const draftOf = (server: MailServer | null): Draft => ({
   clientId: server?.oauth?.provider === "microsoft" ? server.oauth.clientId : "",
   secret: "",
   tokenUrl: server?.oauth?.tokenUrl ?? "",
-  authority: server?.authorityPem ?? "",
+  authorityPem: server?.authorityPem ?? "",
   certificateName: server?.certificateName ?? "",
 });
 
@@ -59,13 +59,13 @@ function oauthOf({ method: provider, tenant, clientId, secret, tokenUrl }: Draft
   return provider === "google" ? { provider, ...common } : { provider, tenant, clientId, ...common };
 }
 
-const toServer = ({ host, port, security, from, user, password, authority, certificateName }: Draft) => ({
+const toServer = ({ host, port, security, from, user, password, authorityPem, certificateName }: Draft) => ({
   host,
   port: Number(port),
   security,
   from: from.trim(),
   user: user.trim() || null,
-  authorityPem: authority.trim() || null,
+  authorityPem: authorityPem.trim() || null,
   ...(certificateName.trim() !== "" && { certificateName }),
   ...(password !== "" && { password }),
 });
@@ -73,7 +73,7 @@ const toServer = ({ host, port, security, from, user, password, authority, certi
 export function MailServerDialog({ server, onClose }: { server: MailServer | null; onClose: () => void }) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
-  const [draft, setDraft] = useState(() => draftOf(server));
+  const form = useForm(draftOf(server));
   const save = useMutation(
     trpc.senders.setMail.mutationOptions({
       onSuccess(senders) {
@@ -87,180 +87,107 @@ export function MailServerDialog({ server, onClose }: { server: MailServer | nul
       title="Mail server"
       description="The SMTP server that sends e-mail alerts."
       onClose={onClose}
-      onSave={() => save.mutate({ ...toServer(draft), oauth: oauthOf(draft) })}
-      onRemove={server === null ? undefined : () => save.mutate(null)}
-      saving={save}
-      objection={save.data?.mail?.problem ?? null}
+      form={form}
+      onSend={(draft) => save.mutateAsync({ ...toServer(draft), oauth: oauthOf(draft) })}
+      onRemove={server === null ? undefined : () => save.mutateAsync(null)}
+      objection={save.data?.mail?.problem}
     >
-      {(problems) => {
-        const shared = { draft, problems, onChange: (part: Partial<Draft>) => setDraft({ ...draft, ...part }) };
-        return (
-          <>
-            <MethodField {...shared} />
-            <ServerFields {...shared} />
-            {draft.method === "basic" ? (
-              <LogInFields {...shared} hadPassword={Boolean(server?.user) && !server?.oauth} />
-            ) : (
-              <OAuthFields {...shared} hadSecret={server?.oauth?.provider === draft.method} />
-            )}
-            <CertificateFields {...shared} />
-          </>
-        );
-      }}
+      <MethodField form={form} />
+      <ServerFields form={form} />
+      {form.values.method === "basic" ? (
+        <LogInFields form={form} hadPassword={Boolean(server?.user) && !server?.oauth} />
+      ) : (
+        <OAuthFields form={form} hadSecret={server?.oauth?.provider === form.values.method} />
+      )}
+      <CertificateFields form={form} />
     </SenderDialog>
   );
 }
 
 interface FieldsProps {
-  readonly draft: Draft;
-  readonly problems: Readonly<Record<string, string>>;
-  readonly onChange: (part: Partial<Draft>) => void;
+  readonly form: FormState<Draft>;
 }
 
-function MethodField({ draft, onChange }: FieldsProps) {
+const verbatim = { autoComplete: "off", spellCheck: false };
+
+function MethodField({ form }: FieldsProps) {
   function choose(value: string) {
     const { value: method, host } = methods.find((each) => each.value === value) ?? methods[0];
     // Keep a custom server.
-    const isUsual = host !== "" && methods.some((each) => each.host === draft.host);
-    onChange({ method, secret: "", tokenUrl: "", ...(isUsual && { host, security: "starttls", port: "587" }) });
+    const isUsual = host !== "" && methods.some((each) => each.host === form.values.host);
+    const usual = isUsual && ({ host, security: "starttls", port: "587" } as const);
+    form.reset({ ...form.getValues(), method, secret: "", tokenUrl: "", ...usual });
   }
-  return (
-    <SelectField
-      label="Authentication"
-      value={draft.method}
-      onChange={(event) => choose(event.target.value)}
-      options={methods}
-    />
-  );
+  return <SelectField label="Authentication" {...form.field("method")} onChange={({ target }) => choose(target.value)} options={methods} />;
 }
 
-function OAuthFields({ draft, problems, onChange, hadSecret }: FieldsProps & { readonly hadSecret: boolean }) {
-  const isMicrosoft = draft.method === "microsoft";
-  const bound = (name: "user" | "tenant" | "clientId" | "secret" | "tokenUrl") => ({
-    value: draft[name],
-    onChange: ({ target }: { target: { value: string } }) => onChange({ [name]: target.value }),
-    error: problems[name] ?? problems[`oauth.${name}`],
-    autoComplete: name === "secret" ? "new-password" : "off",
-    spellCheck: false,
-  });
+function OAuthFields({ form, hadSecret }: FieldsProps & { readonly hadSecret: boolean }) {
+  const isMicrosoft = form.values.method === "microsoft";
   const secretHint = isMicrosoft
     ? "Its value, not its ID. It expires after two years at most."
     : "Paste the whole file. A service account's key lasts. A refresh token ends when the password changes, and after 7 days if the OAuth app is in testing.";
   return (
     <div className="grid items-start gap-4 sm:grid-cols-2">
-      <TextField label="Mailbox" placeholder="redoubt@example.org" required {...bound("user")} />
-      {isMicrosoft && <TextField label="Directory (tenant) ID" required {...bound("tenant")} />}
-      {isMicrosoft && <TextField label="Application (client) ID" required {...bound("clientId")} />}
+      <TextField label="Mailbox" placeholder="redoubt@example.org" {...verbatim} {...form.field("user")} />
+      {isMicrosoft && <TextField label="Directory (tenant) ID" {...verbatim} {...form.field("tenant")} />}
+      {isMicrosoft && <TextField label="Application (client) ID" {...verbatim} {...form.field("clientId")} />}
       <TextField
         label={isMicrosoft ? "Client secret" : "Credentials (JSON)"}
         type="password"
+        autoComplete="new-password"
         hint={hadSecret ? `Leave empty to keep the current one. ${secretHint}` : secretHint}
-        {...bound("secret")}
+        {...form.field("secret")}
       />
-      <TextField
-        label="Token endpoint"
-        hint="Leave empty for the provider's own."
-        className="sm:col-span-2"
-        {...bound("tokenUrl")}
-      />
+      <TextField label="Token endpoint" hint="Leave empty for the provider's own." className="sm:col-span-2" {...verbatim} {...form.field("tokenUrl")} />
     </div>
   );
 }
 
-function ServerFields({ draft, problems, onChange }: FieldsProps) {
+function ServerFields({ form }: FieldsProps) {
   function chooseSecurity(value: string) {
     const chosen = securities.find((each) => each.value === value) ?? securities[0];
     // Keep a custom port.
-    const isUsual = securities.some(({ port }) => port === draft.port);
-    onChange({ security: chosen.value, ...(isUsual && { port: chosen.port }) });
+    if (securities.some(({ port }) => port === form.values.port)) form.setValue("port", chosen.port);
+    form.setValue("security", chosen.value, { shouldValidate: true });
   }
   return (
     <>
       <div className="grid items-start gap-4 sm:grid-cols-[minmax(0,1fr)_180px_72px]">
-        <TextField
-          label="Server"
-          placeholder="mail.example.org"
-          value={draft.host}
-          onChange={(event) => onChange({ host: event.target.value })}
-          error={problems.host}
-          autoComplete="off"
-          spellCheck={false}
-          required
-        />
-        <SelectField
-          label="Security"
-          value={draft.security}
-          onChange={(event) => chooseSecurity(event.target.value)}
-          options={securities}
-          error={problems.security}
-        />
-        <TextField
-          label="Port"
-          inputMode="numeric"
-          value={draft.port}
-          onChange={(event) => onChange({ port: event.target.value })}
-          error={problems.port}
-          required
-        />
+        <TextField label="Server" placeholder="mail.example.org" {...verbatim} {...form.field("host", { required: true })} />
+        <SelectField label="Security" {...form.field("security")} onChange={({ target }) => chooseSecurity(target.value)} options={securities} />
+        <TextField label="Port" inputMode="numeric" {...form.field("port", { required: true })} />
       </div>
-      <TextField
-        label="From address"
-        placeholder="Redoubt <redoubt@example.org>"
-        value={draft.from}
-        onChange={(event) => onChange({ from: event.target.value })}
-        error={problems.from}
-        required
-      />
+      <TextField label="From address" placeholder="Redoubt <redoubt@example.org>" {...form.field("from", { required: true })} />
     </>
   );
 }
 
-function LogInFields({ draft, problems, onChange, hadPassword }: FieldsProps & { readonly hadPassword: boolean }) {
+function LogInFields({ form, hadPassword }: FieldsProps & { readonly hadPassword: boolean }) {
   return (
     <div className="grid items-start gap-4 sm:grid-cols-2">
-      <TextField
-        label="User name"
-        hint="Leave empty for no authentication."
-        value={draft.user}
-        onChange={(event) => onChange({ user: event.target.value })}
-        error={problems.user}
-        autoComplete="off"
-        spellCheck={false}
-      />
+      <TextField label="User name" hint="Leave empty for no authentication." {...verbatim} {...form.field("user")} />
       <TextField
         label="Password"
         type="password"
         hint={hadPassword ? "Leave empty to keep the current one." : undefined}
-        value={draft.password}
-        onChange={(event) => onChange({ password: event.target.value })}
-        error={problems.password}
         autoComplete="new-password"
+        {...form.field("password")}
       />
     </div>
   );
 }
 
-function CertificateFields({ draft, problems, onChange }: FieldsProps) {
+function CertificateFields({ form }: FieldsProps) {
+  const [authority, name] = [form.field("authorityPem"), form.field("certificateName")];
+  // It stays open while its error is being corrected.
+  const open = (element: HTMLDetailsElement | null): void => {
+    if (element && (authority.error ?? name.error)) element.open = true;
+  };
   return (
-    <details open={problems.authorityPem !== undefined || problems.certificateName !== undefined}>
+    <details ref={open}>
       <summary className="cursor-pointer text-ink-soft text-xs">Certificate options</summary>
-      <TextArea
-        className="mt-2"
-        label="CA certificate (PEM)"
-        value={draft.authority}
-        onChange={(event) => onChange({ authority: event.target.value })}
-        error={problems.authorityPem}
-        spellCheck={false}
-      />
-      <TextField
-        className="mt-2"
-        label="Name in the certificate"
-        hint="Only if it differs from the host name above."
-        value={draft.certificateName}
-        onChange={(event) => onChange({ certificateName: event.target.value })}
-        error={problems.certificateName}
-        spellCheck={false}
-      />
+      <TextArea className="mt-2" label="CA certificate (PEM)" spellCheck={false} {...authority} />
+      <TextField className="mt-2" label="Name in the certificate" hint="Only if it differs from the host name above." spellCheck={false} {...name} />
     </details>
   );
 }

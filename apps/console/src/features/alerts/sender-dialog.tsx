@@ -1,63 +1,63 @@
 "use client";
-/**
- * The dialog frame for configuring an account that sends alerts. It saves immediately and shows errors from the
- * account's server.
- */
-import type { ReactNode } from "react";
-import type { Problem } from "@/live/problem";
+/** The dialog of something that the cluster sends to. Saving tries it at once, and the dialog stays open if that fails. */
+import type { FieldValues } from "react-hook-form";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { ConfirmButton } from "@/ui/forms/confirm";
-import { FormDialog } from "../shell/form-dialog";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { FormDialog, type FormDialogProps } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 
-export interface SenderDialogProps {
-  readonly title: string;
-  readonly description: string;
-  /** The button label. By default, saving tests the server immediately. */
-  readonly save?: string;
-  readonly onClose: () => void;
-  readonly onSave: () => void;
-  /** Absent when there is nothing to remove. */
-  readonly onRemove?: (() => void) | undefined;
-  readonly saving: { readonly isPending: boolean; readonly error: unknown };
-  /** The server's error for the most recently saved settings. */
-  readonly objection: string | null;
-  readonly children: (fieldProblems: Problem["fields"]) => ReactNode;
+interface Removal {
+  readonly label: string;
+  readonly question: string;
+  readonly consequence: string;
+  readonly action: string;
 }
 
-export function SenderDialog(props: SenderDialogProps) {
-  const { save = "Save and connect", onSave, onRemove, saving, objection, children, ...frame } = props;
+const SETTINGS_REMOVAL: Removal = {
+  label: "Remove",
+  question: "Remove these settings?",
+  consequence: "The stored credentials are deleted, and nothing can be sent on this channel until you set it up again.",
+  action: "Remove settings",
+};
+
+type SenderDialogProps<Values extends FieldValues> = Omit<FormDialogProps<Values>, "action"> & {
+  readonly action?: string;
+  /** The error of the attempt with the most recently saved settings. */
+  readonly objection?: string | null | undefined;
+  readonly objectionTitle?: string;
+  /** Absent when there is nothing to remove. */
+  readonly onRemove?: (() => Promise<unknown>) | undefined;
+  readonly removal?: Removal;
+};
+
+function RemovalDialog({ removal, onRemove, onClose }: { removal: Removal; onRemove: () => Promise<unknown>; onClose: () => void }) {
+  const { question, consequence, action } = removal;
+  const frame = { title: question, description: consequence, action, onClose };
+  return <FormDialog {...frame} form={useForm({})} onSend={() => onRemove().then(onClose)} />;
+}
+
+export function SenderDialog<Values extends FieldValues>({
+  action = "Save and connect",
+  objection,
+  objectionTitle = "Saved, but the connection failed",
+  onRemove,
+  removal = SETTINGS_REMOVAL,
+  children,
+  ...dialog
+}: SenderDialogProps<Values>) {
+  const further = onRemove && (
+    <DialogButton look="ghost" dialog={(close) => <RemovalDialog removal={removal} onRemove={onRemove} onClose={close} />}>
+      {removal.label}
+    </DialogButton>
+  );
   return (
-    <FormDialog
-      {...frame}
-      action={saving.isPending ? "Saving…" : save}
-      sending={saving}
-      onSend={onSave}
-      leave={objection === null ? "Cancel" : "Close"}
-      further={
-        onRemove && (
-          <ConfirmButton
-            look="ghost"
-            disabled={saving.isPending}
-            question="Remove these settings?"
-            consequence="The stored credentials are deleted, and nothing can be sent on this channel until you set it up again."
-            action="Remove settings"
-            onConfirm={onRemove}
-          >
-            Remove
-          </ConfirmButton>
-        )
-      }
-    >
-      {(fields) => (
-        <>
-          {children(fields)}
-          {objection !== null && !saving.isPending && (
-            <Banner tone="warn" title="Saved, but the connection failed" urgent>
-              <span className="break-words">{inert(objection)}</span>
-            </Banner>
-          )}
-        </>
+    <FormDialog {...dialog} action={action} leave={objection ? "Close" : "Cancel"} further={further}>
+      {children}
+      {objection && (
+        <Banner tone="warn" title={objectionTitle} urgent>
+          <span className="break-words">{inert(objection)}</span>
+        </Banner>
       )}
     </FormDialog>
   );

@@ -1,10 +1,9 @@
 "use client";
 /** One row of the table of channels, with the dialog that sets it up. */
 import type { ReactNode } from "react";
-import { Button } from "@/ui/button";
 import { classes } from "@/ui/classes";
+import { type DialogContent, DialogButton } from "@/ui/forms/dialog-host";
 import { Cell, Row, RowHeader } from "@/ui/table";
-import { useAction } from "../shell/use-action";
 import { usePermission } from "../shell/use-permission";
 
 interface SetUpRowProps {
@@ -16,12 +15,11 @@ interface SetUpRowProps {
   readonly state: ReactNode;
   /** The button's accessible label, for users who cannot see its row. */
   readonly change: string;
-  readonly children: (onClose: () => void) => ReactNode;
+  readonly children: DialogContent;
 }
 
 export function SetUpRow({ name, title, purpose, setting, state, change, children }: SetUpRowProps) {
   const mayChange = usePermission("alert.configure");
-  const [isOpen, setOpen] = useAction(name);
   return (
     <Row>
       <RowHeader>
@@ -34,11 +32,10 @@ export function SetUpRow({ name, title, purpose, setting, state, change, childre
       <Cell className="max-w-96">{state}</Cell>
       <Cell className="text-right">
         {mayChange && (
-          <Button size="sm" aria-label={change} onClick={() => setOpen(true)}>
+          <DialogButton size="sm" aria-label={change} action={name} dialog={children}>
             {setting === null ? "Set up…" : "Change…"}
-          </Button>
+          </DialogButton>
         )}
-        {isOpen && children(() => setOpen(false))}
       </Cell>
     </Row>
   );

@@ -6,8 +6,8 @@ import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { Silence } from "@/live/types";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
 import { ConfirmButton } from "@/ui/forms/confirm";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -15,20 +15,19 @@ import { Unavailable } from "@/ui/unavailable";
 import { usePage } from "@/ui/use-page";
 import { MaintenanceTable, useMaintenance } from "../maintenance/maintenance";
 import { MaintenanceDialog } from "../maintenance/maintenance-dialog";
-import { useAction } from "../shell/use-action";
 import { usePermission } from "../shell/use-permission";
 import { SilenceDialog } from "./silence-dialog";
 
 export function SilenceButtons() {
-  const [isSilencing, setSilencing] = useAction("silence");
-  const [isPlanning, setPlanning] = useAction("maintenance");
   if (!usePermission("alert.silence")) return null;
   return (
     <>
-      <Button onClick={() => setSilencing(true)}>Silence…</Button>
-      <Button onClick={() => setPlanning(true)}>Schedule maintenance…</Button>
-      {isSilencing && <SilenceDialog onClose={() => setSilencing(false)} />}
-      {isPlanning && <MaintenanceDialog onClose={() => setPlanning(false)} />}
+      <DialogButton action="silence" dialog={(close) => <SilenceDialog onClose={close} />}>
+        Silence…
+      </DialogButton>
+      <DialogButton action="maintenance" dialog={(close) => <MaintenanceDialog onClose={close} />}>
+        Schedule maintenance…
+      </DialogButton>
     </>
   );
 }

@@ -1,19 +1,23 @@
 "use client";
-import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { type FormEvent, useState } from "react";
+import { useMutation } from "@tanstack/react-query";
 import { problemOf } from "@/live/problem";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Delivery, Subscription } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { ConfirmButton } from "@/ui/forms/confirm";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { Form, SubmitButton } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
+import { Time } from "@/ui/time";
 import type { Tone } from "@/ui/tone";
 import { usePage } from "@/ui/use-page";
 import { channelTexts } from "./channels";
 import { deliveryTones } from "./deliveries-table";
-import { EditSubscription } from "./edit-subscription";
+import { EditSubscription, PauseSubscription } from "./edit-subscription";
 import { delayTitle, repeatTitle, severityTitles } from "./filter-fields";
 import { topicTexts } from "./topic-fields";
 
@@ -77,18 +81,10 @@ interface SubscriptionRowProps {
 }
 
 function SubscriptionRow({ subscription, objection, deliveries }: SubscriptionRowProps) {
-  const { subscriptionId, address, state } = subscription;
-  const trpc = useTRPC();
-  const queryClient = useQueryClient();
-  const onSettled = () => queryClient.invalidateQueries({ queryKey: trpc.subscriptions.pathKey() });
-  const testSend = useMutation(trpc.subscriptions.testSend.mutationOptions({ onSettled }));
-  const remove = useMutation(trpc.subscriptions.remove.mutationOptions({ onSettled }));
-  const [isEditing, setEditing] = useState(false);
-  const test = deliveries.find(({ deliveryId }) => deliveryId === testSend.data?.deliveryId) ?? testSend.data;
-  const failure = testSend.error ?? remove.error;
+  const error = subscription.flaggedBecause ?? objection;
   return (
     <Row>
-      <RowHeader className="break-all">{inert(address)}</RowHeader>
+      <RowHeader className="break-all">{inert(subscription.address)}</RowHeader>
       <Cell>{channelTexts[subscription.channel].title}</Cell>
       <Cell data-label="Severity">
         {severityTitles[subscription.minimumSeverity]}
@@ -99,97 +95,122 @@ function SubscriptionRow({ subscription, objection, deliveries }: SubscriptionRo
         ))}
       </Cell>
       <Cell>
-        {subscription.isPaused ? (
-          <Status tone="warn">paused: owner disabled</Status>
-        ) : (
-          <Status tone={tones[state]}>{state === "flagged" ? "failing" : state}</Status>
-        )}
-        {(subscription.flaggedBecause ?? objection) !== undefined && (
-          <span className="block max-w-72 break-words text-2xs text-bad">
-            Last error: {inert(subscription.flaggedBecause ?? objection ?? "")}
-          </span>
+        <State subscription={subscription} />
+        {error !== undefined && (
+          <span className="block max-w-72 break-words text-2xs text-bad">Last error: {inert(error)}</span>
         )}
       </Cell>
       <Cell data-label="Owner">{inert(subscription.owner)}</Cell>
       <Cell className="text-right">
-        <span className="flex flex-wrap items-center gap-2 sm:justify-end">
-          {failure !== null && <span className="text-bad text-xs">{problemOf(failure).sentence}</span>}
-          <span role="status" className="text-xs">
-            {test && <Status tone={deliveryTones[test.state]}>Test {test.state}</Status>}
-          </span>
-          {subscription.verifiedAt === null ? (
-            <VerifyForm subscriptionId={subscriptionId} address={address} />
-          ) : (
-            <Button
-              size="sm"
-              aria-label={`Send a test to ${address}`}
-              disabled={testSend.isPending}
-              onClick={() => testSend.mutate({ subscriptionId })}
-            >
-              Send test
-            </Button>
-          )}
-          <Button size="sm" aria-label={`Edit ${address}`} onClick={() => setEditing(true)}>
-            Edit…
-          </Button>
-          <ConfirmButton
-            size="sm"
-            look="ghost"
-            aria-label={`Remove ${address}`}
-            disabled={remove.isPending}
-            question="Remove this subscription?"
-            consequence={`${inert(address)} gets no more alerts. A new subscription must be verified again.`}
-            action="Remove subscription"
-            onConfirm={() => remove.mutate({ subscriptionId })}
-          >
-            Remove
-          </ConfirmButton>
-        </span>
-        {isEditing && <EditSubscription subscription={subscription} onClose={() => setEditing(false)} />}
+        <Actions subscription={subscription} deliveries={deliveries} />
       </Cell>
     </Row>
   );
 }
 
+function State({ subscription: { state, isOwnerDisabled, pause } }: { subscription: Subscription }) {
+  if (isOwnerDisabled) return <Status tone="warn">paused: owner disabled</Status>;
+  if (pause === null) return <Status tone={tones[state]}>{state === "flagged" ? "failing" : state}</Status>;
+  return (
+    <>
+      <Status tone="warn">paused</Status>
+      <span className="block text-2xs text-ink-faint leading-[14px]">
+        until {pause.until === null ? "it is resumed" : <Time iso={pause.until} />}
+      </span>
+    </>
+  );
+}
+
+function Actions({ subscription, deliveries }: Omit<SubscriptionRowProps, "objection">) {
+  const { subscriptionId, address, verifiedAt, pause } = subscription;
+  const trpc = useTRPC();
+  const refresh = useRefresh(trpc.subscriptions.pathKey());
+  const testSend = useMutation(trpc.subscriptions.testSend.mutationOptions(refresh));
+  const resume = useMutation(trpc.subscriptions.resume.mutationOptions(refresh));
+  const remove = useMutation(trpc.subscriptions.remove.mutationOptions(refresh));
+  const test = deliveries.find(({ deliveryId }) => deliveryId === testSend.data?.deliveryId) ?? testSend.data;
+  const failure = testSend.error ?? resume.error ?? remove.error;
+  return (
+    <span className="flex flex-wrap items-center gap-2 sm:justify-end">
+      {failure !== null && <span className="text-bad text-xs">{problemOf(failure).sentence}</span>}
+      <span role="status" className="text-xs">
+        {test && <Status tone={deliveryTones[test.state]}>Test {test.state}</Status>}
+      </span>
+      {verifiedAt === null ? (
+        <VerifyForm subscriptionId={subscriptionId} address={address} />
+      ) : (
+        <Button
+          size="sm"
+          aria-label={`Send a test to ${address}`}
+          disabled={testSend.isPending}
+          onClick={() => testSend.mutate({ subscriptionId })}
+        >
+          Send test
+        </Button>
+      )}
+      {pause !== null && (
+        <Button size="sm" aria-label={`Resume ${address}`} disabled={resume.isPending} onClick={() => resume.mutate({ subscriptionId })}>
+          Resume
+        </Button>
+      )}
+      {pause === null && verifiedAt !== null && (
+        <DialogButton size="sm" aria-label={`Pause ${address}`} dialog={(close) => <PauseSubscription subscription={subscription} onClose={close} />}>
+          Pause…
+        </DialogButton>
+      )}
+      <DialogButton size="sm" aria-label={`Edit ${address}`} dialog={(close) => <EditSubscription subscription={subscription} onClose={close} />}>
+        Edit…
+      </DialogButton>
+      <ConfirmButton
+        size="sm"
+        look="ghost"
+        aria-label={`Remove ${address}`}
+        disabled={remove.isPending}
+        question="Remove this subscription?"
+        consequence={`It sends no more alerts to ${inert(address)}. A new subscription must be verified again.`}
+        action="Remove subscription"
+        onConfirm={() => remove.mutate({ subscriptionId })}
+      >
+        Remove
+      </ConfirmButton>
+    </span>
+  );
+}
+
 function VerifyForm({ subscriptionId, address }: { subscriptionId: string; address: string }) {
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
-  const [code, setCode] = useState("");
-  const onSettled = () => queryClient.invalidateQueries({ queryKey: trpc.subscriptions.pathKey() });
-  const verify = useMutation(trpc.subscriptions.verify.mutationOptions({ onSettled }));
-  const resend = useMutation(
-    trpc.subscriptions.resendCode.mutationOptions({ onSettled, onMutate: () => verify.reset() }),
-  );
-  const failure = verify.error ?? resend.error;
-  function submit(event: FormEvent) {
-    event.preventDefault();
-    verify.mutate({ subscriptionId, code: code.trim() });
-  }
+  const form = useForm({ code: "" });
+  const refresh = useRefresh(trpc.subscriptions.pathKey());
+  const verify = useMutation(trpc.subscriptions.verify.mutationOptions(refresh));
+  const resend = useMutation(trpc.subscriptions.resendCode.mutationOptions({ ...refresh, onMutate: () => form.reset() }));
+  const { error, ...code } = form.field("code", { required: true });
+  const failure = error ?? form.formState.errors.root?.message ?? (resend.error && problemOf(resend.error).sentence);
   return (
-    <form onSubmit={submit} className="flex flex-wrap items-center gap-2 sm:justify-end">
-      {failure === null && resend.isSuccess && (
+    <Form
+      form={form}
+      onSend={(values) => verify.mutateAsync({ subscriptionId, ...values })}
+      className="flex flex-wrap items-center gap-2 sm:justify-end"
+    >
+      {!failure && resend.isSuccess && (
         <span role="status" className="text-ink-soft text-xs">
           A new code is queued
         </span>
       )}
-      {failure !== null && (
+      {failure && (
         <span role="alert" className="text-bad text-xs">
-          {problemOf(failure).sentence}
+          {failure}
         </span>
       )}
       <input
         aria-label={`Verification code for ${address}`}
+        aria-invalid={error !== undefined}
         placeholder="code"
         inputMode="numeric"
         autoComplete="one-time-code"
-        value={code}
-        onChange={(event) => setCode(event.target.value)}
-        required
-        className="h-7 w-24 rounded-md border border-line-strong bg-surface px-2 font-mono text-xs"
+        {...code}
+        className="h-7 w-24 rounded-md border border-line-strong bg-surface px-2 font-mono text-xs aria-invalid:border-bad"
       />
-      <Button type="submit" size="sm" look="primary" disabled={verify.isPending}>
-        Verify
-      </Button>
+      <SubmitButton size="sm">Verify</SubmitButton>
       <Button
         size="sm"
         aria-label={`Resend code to ${address}`}
@@ -198,6 +219,6 @@ function VerifyForm({ subscriptionId, address }: { subscriptionId: string; addre
       >
         Resend code
       </Button>
-    </form>
+    </Form>
   );
 }

@@ -1,23 +1,23 @@
 "use client";
 import { keepPreviousData, useMutation, useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
-import { useCallback } from "react";
+import { useQueryStates } from "nuqs";
 import { beatMs } from "@/live/freshness";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import { formatCount, plural } from "@/text/format";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
+import { isFiltered } from "@/ui/forms/url-state";
 import { CommandLine } from "@/ui/hash";
 import { Empty, PageHeader } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { AuditTable } from "./audit-table";
 import { ExportMenu } from "./export-menu";
 import { FilterBar } from "./filter-bar";
-import { type AuditFilters, listInput, noFilters, readFilters, writeFilters } from "./filters";
+import { filterParsers, listInput, pageSize } from "./filters";
 
 export function AuditPanel() {
-  const filters = readFilters(new URLSearchParams(useSearchParams().toString()));
+  const [filters] = useQueryStates(filterParsers);
   const trpc = useTRPC();
   const { data, error } = useQuery({
     ...trpc.audit.list.queryOptions(listInput(filters)),
@@ -26,10 +26,6 @@ export function AuditPanel() {
     refetchInterval: beatMs,
   });
   const verify = useMutation(trpc.audit.verify.mutationOptions());
-  // Next tracks the URL without reloading the page; the list fetches its own data.
-  const change = useCallback((next: AuditFilters) => {
-    window.history.replaceState(null, "", `/audit${writeFilters(next)}`);
-  }, []);
   return (
     <>
       <PageHeader
@@ -53,15 +49,15 @@ export function AuditPanel() {
           className="mb-4"
         />
       )}
-      <FilterBar filters={filters} onChange={change} />
+      <FilterBar />
       {data === undefined ? (
         <Unavailable error={error} what="the audit log" />
       ) : data.entries.length === 0 ? (
-        <Empty title={writeFilters(filters) === "" ? "No entries yet" : "Nothing matches these filters"} />
+        <Empty title={isFiltered(filters) ? "Nothing matches these filters" : "No entries yet"} />
       ) : (
         <>
           <AuditTable entries={data.entries} />
-          <Pages total={data.total} entries={data.entries} filters={filters} onChange={change} />
+          <Pages total={data.total} entries={data.entries} />
         </>
       )}
       <div className="mt-6 max-w-md">
@@ -74,12 +70,10 @@ export function AuditPanel() {
 interface PagesProps {
   total: number;
   entries: readonly { number: number }[];
-  filters: AuditFilters;
-  onChange: (filters: AuditFilters) => void;
 }
 
-function Pages({ total, entries, filters, onChange }: PagesProps) {
-  const { limit } = listInput(noFilters);
+function Pages({ total, entries }: PagesProps) {
+  const [filters, setFilters] = useQueryStates(filterParsers);
   const oldest = entries.at(-1)?.number ?? 1;
   return (
     <div className="mt-2 flex flex-wrap items-center justify-between gap-2 text-ink-faint text-xs">
@@ -89,12 +83,12 @@ function Pages({ total, entries, filters, onChange }: PagesProps) {
       </p>
       <div className="flex gap-2">
         {filters.before !== "" && (
-          <Button size="sm" onClick={() => onChange({ ...filters, before: "" })}>
+          <Button size="sm" onClick={() => setFilters({ before: null })}>
             Newest
           </Button>
         )}
-        {entries.length === limit && oldest > 1 && (
-          <Button size="sm" onClick={() => onChange({ ...filters, before: String(oldest) })}>
+        {entries.length === pageSize && oldest > 1 && (
+          <Button size="sm" onClick={() => setFilters({ before: String(oldest) })}>
             Older
           </Button>
         )}

@@ -1,14 +1,15 @@
 import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
 import type { Metadata } from "next";
+import { createLoader } from "nuqs/server";
 import { ChannelsPanel } from "@/features/alerts/channels-panel";
-import { deliveriesPageInput } from "@/features/alerts/inputs";
+import { deliveriesPageInput, deliveriesParsers } from "@/features/alerts/inputs";
 import { manager } from "@/server/manager";
 
 export const metadata: Metadata = { title: "Alert channels" };
 
 export default async function ChannelsPage({ searchParams }: PageProps<"/alerts/channels">) {
   const { queryClient, trpc } = await manager();
-  const deliveries = deliveriesPageInput((await searchParams).after);
+  const deliveries = deliveriesPageInput(createLoader(deliveriesParsers)(await searchParams));
   await Promise.all([
     queryClient.prefetchQuery(trpc.senders.show.queryOptions()),
     queryClient.prefetchQuery(trpc.monitoring.heartbeat.queryOptions()),
