@@ -1,4 +1,4 @@
-/** Plants marked values in sensitive fields, and looks for them and their hashes in all that any role can read. */
+/** Plants marked values in sensitive fields and alert channels, and looks for them and their hashes in all that any role can read. */
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
@@ -15,6 +15,7 @@ import { until } from "../harness/wait.ts";
 import { setMailServer } from "../support/mail-server.ts";
 import { openWebhookReceiver } from "../support/webhook-receiver.ts";
 import { type Answer, ask, inputsOf, READS } from "./every-read.ts";
+import { CHANNEL_ADDRESSES, CHANNEL_SECRETS, plantChannels } from "./marked-channels.ts";
 
 const fromCluster = createRequire(join(projectRoot, "apps/cluster/package.json"));
 const CLINIC = join(projectRoot, "e2e/applications/clinic");
@@ -170,6 +171,8 @@ const planted = step(async () => {
     const { token } = await api.tokens.create.mutate({ name: role, role });
     tokens.set(role, { url: `http://127.0.0.1:${cluster.portBase + 2}`, key: token });
   }
+  for (const mark of Object.values({ ...CHANNEL_SECRETS, ...CHANNEL_ADDRESSES })) marks.set(mark, mark);
+  await plantChannels(cluster, as("admin"));
   await plant(ADA, "127.0.0.61");
 });
 
@@ -241,7 +244,11 @@ async function liveEvents({ url, key }: Caller): Promise<string> {
 
 function leaksIn(place: string, text: string): string[] {
   const plain = text.toLowerCase().replace(/(?<=\d) (?=\d)/g, "");
-  return [...marks].flatMap(([mark, what]) => (plain.includes(mark) ? [`${place}: ${what}`] : []));
+  const showsAddresses = /^(subscriptions\.\w+|senders\.show|incidents\.activity) as admin$/.test(place);
+  const allowed = showsAddresses ? Object.values(CHANNEL_ADDRESSES) : [];
+  return [...marks].flatMap(([mark, what]) =>
+    plain.includes(mark) && !allowed.includes(mark) ? [`${place}: ${what}`] : [],
+  );
 }
 
 async function expectNoLeak(): Promise<string> {
@@ -261,6 +268,7 @@ async function expectNoLeak(): Promise<string> {
     leaks.push(...leaksIn(`the live feed as ${role}`, await liveEvents(as(role))));
   }
   take("reviewer", await ask(as("reviewer"), "quarantine.replay", { requestId: requestIds.at(-1) }));
+  take("auditor", await ask(as("auditor"), "audit.export", { format: "csv" }));
   leaks.push(...leaksIn("an alert", JSON.stringify(alerts.received)));
   const logs = join(cluster.data, "logs");
   for (const file of readdirSync(logs))

@@ -8,6 +8,9 @@ import { decide } from "../support/review.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 import { openWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver.ts";
 
+/** As everybody but its owner sees it. */
+const masked = ({ url }: WebhookReceiver): string => `${new URL(url).host}/…${url.slice(-4)}`;
+
 /** An attack sends one alert within 5 s, with links to the request and the incident, and another when it is decided. */
 async function expectOneMessage(page: Page, { received }: WebhookReceiver): Promise<void> {
   const stages = () => received.flatMap(({ incident }) => incident?.stage ?? []);
@@ -23,6 +26,8 @@ async function expectOneMessage(page: Page, { received }: WebhookReceiver): Prom
   await decide(page, "Reject and block", "told by a message");
   await expect.poll(stages).toEqual(["opened", "over"]);
 }
+
+test.beforeEach(({ cluster }) => cluster.acknowledgeIncidents());
 
 test("@quick a webhook gets only its code until it is verified, then tests and alerts, all logged", async ({
   page,
@@ -114,7 +119,11 @@ test("@long a user chooses topics and gets a second code; disabling them pauses 
   const [email, password] = ["on-call@example.org", "a long password for on call"];
   const [team, home] = [await openWebhookReceiver(), await openWebhookReceiver()];
   const own = await browser.newPage({ storageState: { cookies: [], origins: [] } });
-  const rowOf = (within: Page, { url }: WebhookReceiver) => within.getByRole("row").filter({ hasText: url }).first();
+  const rowOf = (within: Page, { url }: WebhookReceiver) =>
+    within
+      .getByRole("row")
+      .filter({ hasText: `${new URL(url).host}/` })
+      .first();
   try {
     await own.goto((await api.people.invite.mutate({ email, name: "On call", role: "viewer" })).link);
     await own.getByLabel("New password").fill(password);
@@ -145,7 +154,7 @@ test("@long a user chooses topics and gets a second code; disabling them pauses 
     await page.getByRole("button", { name: `Change ${email}` }).click();
     await page.getByRole("menuitem", { name: "Disable" }).click();
     await expect(dialog).toContainText("Nobody else would hear of an outage");
-    await dialog.getByLabel(`Hand over ${team.url}`).check();
+    await dialog.getByLabel(`Hand over ${masked(team)}`).check();
     await expect(dialog).not.toContainText("Nobody else");
     await expectAccessible(page, "handing subscriptions over");
     await dialog.getByLabel("Reason").fill("has left");
@@ -158,10 +167,10 @@ test("@long a user chooses topics and gets a second code; disabling them pauses 
     await attack(cluster, { client: "olga", address: "127.9.0.38", body: reworded("olga") });
     await expect.poll(() => team.received.some(({ subject }) => subject.includes("olga"))).toBe(true);
     const queued = await api.subscriptions.deliveries.query({ limit: 100 });
-    expect(queued.filter(({ address, purpose }) => address === home.url && purpose === "event")).toEqual([]);
+    expect(queued.filter(({ address, purpose }) => address === masked(home) && purpose === "event")).toEqual([]);
   } finally {
     for (const { subscriptionId, address } of await api.subscriptions.list.query())
-      if ([team.url, home.url].includes(address)) await api.subscriptions.remove.mutate({ subscriptionId });
+      if ([team, home].map(masked).includes(address)) await api.subscriptions.remove.mutate({ subscriptionId });
     await Promise.all([own.close(), team.close(), home.close()]);
   }
 });

@@ -22,6 +22,7 @@ test("@long messages survive a manager crash before and during delivery, and kee
   let webhook = await openWebhookReceiver();
   const webhookPort = Number(new URL(webhook.url).port);
   await setMailServer(cluster, mail.port);
+  await cluster.acknowledgeIncidents();
   const mailed = await cluster.api.subscriptions.add.mutate({
     channel: "email",
     address: "dora@example.org",

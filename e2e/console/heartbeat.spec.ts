@@ -5,7 +5,7 @@ import { confirm } from "../support/confirm.ts";
 import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
-test("@long a heartbeat is set up in the console, shows a failure, and is turned off", async ({ page }) => {
+test("@slow @long a heartbeat is set up in the console, shows a failure, and is turned off", async ({ page }) => {
   const monitor = createServer((request, response) => {
     response.writeHead(request.url === "/ping/secret" ? 200 : 404, { connection: "close" }).end();
   }).listen(0, "127.0.0.1");

@@ -45,6 +45,8 @@ async function subscribe(page: Page, heard: readonly string[]): Promise<void> {
   await expect(subscription).toContainText("active");
 }
 
+test.beforeEach(({ cluster }) => cluster.acknowledgeIncidents());
+
 test("@long an XMPP alert links to the console's public address, and a reply acknowledges the incident", async ({
   page,
   cluster,

@@ -5,9 +5,12 @@ import { expect, expectAccessible, test } from "../support/test.ts";
 
 const ADDRESS = "carol@localhost";
 
+test.beforeEach(({ cluster }) => cluster.acknowledgeIncidents());
+
 test("@long an e-mail address is verified, receives alerts, and unsubscribes by link without a login", async ({
   page,
   browser,
+  cluster,
 }) => {
   const server = await openMailServer();
   try {
@@ -47,14 +50,24 @@ test("@long an e-mail address is verified, receives alerts, and unsubscribes by 
     const headers = (server.mails[1] ?? "").replace(/\n\s+/g, " ");
     expect(headers, "one-click needs HTTPS").not.toMatch(/^List-Unsubscribe-Post:/im);
     const link = /^List-Unsubscribe: <([^>]+)>$/im.exec(headers)?.[1] ?? "";
+    const { add, verify } = cluster.api.subscriptions;
+    const { subscriptionId } = await add.mutate({ channel: "email", address: ADDRESS, minimumSeverity: "critical" });
+    await expect.poll(() => server.mails.length).toBe(3);
+    await verify.mutate({ subscriptionId, code: /The code is (\d{6})/.exec(server.mails[2] ?? "")?.[1] ?? "" });
     const elsewhere = await browser.newPage({ storageState: { cookies: [], origins: [] } });
     await elsewhere.goto(link);
-    await expect(subscription, "programs open links, too").toContainText("active");
+    await expect(subscription, "programs open links, too").toContainText(["active", "active"]);
     await elsewhere.getByRole("button", { name: "Unsubscribe" }).click();
+    await expect(elsewhere.getByText("It has 1 other subscription.")).toBeVisible();
+    await elsewhere.getByRole("button", { name: "Unsubscribe from all" }).click();
     await expect(elsewhere.getByText("this address gets no more alerts")).toBeVisible();
     await elsewhere.close();
     await page.reload();
     await expect(subscription).toHaveCount(0);
+    await openLive(page, "/audit?action=subscriptions.unsubscribe");
+    await expect(page.getByRole("table", { name: "Audit log" })).toContainText(
+      /anonymous.*unsubscribe link.*Unsubscribe \w{8} \(email to …@localhost, of /,
+    );
   } finally {
     await server.close();
   }

@@ -3,12 +3,19 @@ import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 import { openWebhookReceiver } from "../support/webhook-receiver.ts";
 
-test("a subscription is edited in place, and a new address has to be verified", async ({ page, cluster }) => {
+test("@slow a subscription is edited in place and paused, and a new address has to be verified", async ({
+  page,
+  cluster,
+}) => {
   const receiver = await openWebhookReceiver();
   try {
     const subscriptionId = await cluster.subscribe(receiver);
     await openLive(page, "/alerts");
-    const row = page.getByRole("table", { name: "Subscriptions" }).getByRole("row").filter({ hasText: receiver.url });
+    const { host } = new URL(receiver.url);
+    const row = page
+      .getByRole("table", { name: "Subscriptions" })
+      .getByRole("row")
+      .filter({ hasText: `${host}/` });
     const dialog = page.getByRole("dialog", { name: "Edit subscription" });
 
     await row.getByRole("button", { name: "Edit" }).click();
@@ -17,6 +24,16 @@ test("a subscription is edited in place, and a new address has to be verified", 
     await expect(dialog.getByLabel("New address"), "another owner's address").toHaveCount(0);
     await dialog.getByRole("button", { name: "Save" }).click();
     await expect(row).toContainText(/Critical only.*15 min.*active/);
+    await row.getByRole("button", { name: "Pause" }).click();
+    const until = page.getByRole("dialog").getByLabel("Until");
+    await until.fill("2020-01-01T00:00");
+    await until.press("Enter");
+    await expect(until).toHaveAccessibleDescription("expected a time in the future");
+    await until.fill("");
+    await until.press("Enter");
+    await expect(row).toContainText(/paused.*until it is resumed/);
+    await row.getByRole("button", { name: "Resume" }).click();
+    await expect(row).toContainText("active");
     await cluster.api.subscriptions.remove.mutate({ subscriptionId });
 
     await page.getByLabel("Channel").selectOption("Webhook");

@@ -159,15 +159,24 @@ export abstract class Cluster extends CommandLine {
     return { ...caller, localAddress };
   }
 
-  /** Subscribes a webhook receiver to alerts, and verifies it. Returns the subscription's ID. */
+  /** Subscribes a webhook receiver to alerts, and verifies it. It hears of no earlier incident. Returns the subscription's ID. */
   async subscribe(
     { url: address, received }: { url: string; received: readonly { code?: string }[] },
     options: { minimumSeverity?: "warning" | "critical"; afterMinutes?: number } = {},
   ): Promise<string> {
     const { add, verify } = this.api.subscriptions;
+    await this.acknowledgeIncidents();
     const { subscriptionId } = await add.mutate({ channel: "webhook", address, minimumSeverity: "info", ...options });
     await verify.mutate({ subscriptionId, code: await until("the code", QUERY_LIMIT_MS, () => received[0]?.code) });
     return subscriptionId;
+  }
+
+  /** A new subscriber would hear of those that earlier tests have left open. */
+  async acknowledgeIncidents(): Promise<void> {
+    const { groups, acknowledge } = this.api.incidents;
+    // It may have been resolved meanwhile.
+    for (const { incidentId } of await groups.query({ state: "unacknowledged", limit: 500 }))
+      await acknowledge.mutate({ incidentId }).catch(() => undefined);
   }
 
   /** The newest incidents, closed ones too. */

@@ -36,6 +36,9 @@ export function checkAlertCommands(cluster: LocalCluster): void {
       });
       const updated = await cluster.redoubt("subscription", "update", id, "--severity", "critical");
       expect(updated).toMatchObject({ subscriptionId: id, minimumSeverity: "critical", afterMinutes: 120 });
+      const { pause } = await cluster.redoubt("alert", "subscription", "pause", id, "--for", "2h");
+      expect(Math.round((Date.parse(pause.until) - Date.now()) / 3_600_000)).toBe(2);
+      expect(await cluster.redoubt("alert", "subscription", "resume", id)).toMatchObject({ isPaused: false });
       expect(await cluster.redoubt("subscription", "test", id)).toMatchObject({ state: "sent" });
       expect(server.mails.at(-1)).toContain("Subject: Redoubt test alert");
     } finally {

@@ -92,6 +92,12 @@ test("@long the tour shows all three tasks on a new cluster with the defaults", 
     await test.step("a replica crashes and comes back", async () => {
       await take(page, "Crash a replica");
       await expect.poll(replicas).toMatchObject({ live: 2 });
+      await open(page, "Alerts");
+      await expect(
+        mailsOf(page)
+          .filter({ hasText: /state-replica-\d on \S+ is down/ })
+          .first(),
+      ).toBeVisible();
       await expect.poll(replicas).toMatchObject({ live: 3, faultsToleratedNow: 1 });
     });
     await test.step("the replicas grow to five", async () => {

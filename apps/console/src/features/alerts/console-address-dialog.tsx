@@ -32,7 +32,9 @@ export function ConsoleAddressDialog({ reach, onClose }: { reach: ConsoleReach; 
       description="The public URL of this console. Alerts link to it, and log-ins are accepted from it."
       action="Save"
       form={form}
-      onSend={({ url, trustedProxies }) => save.mutateAsync({ url: url.trim() || null, trustedProxies: wordsOf(trustedProxies) })}
+      onSend={({ url, trustedProxies }) =>
+        save.mutateAsync({ url: url.trim() || null, trustedProxies: wordsOf(trustedProxies) })
+      }
       onClose={onClose}
       objectionTitle="Saved, but the cluster cannot reach the console at this URL"
       objection={save.data?.problem && `${save.data.problem}. You can ignore this if users can open it.`}

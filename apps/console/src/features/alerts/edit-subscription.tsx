@@ -29,7 +29,9 @@ export function EditSubscription({ subscription, onClose }: DialogProps) {
   const isOwn = useOwnName() === owner;
   const times = { afterMinutes: String(afterMinutes), repeatMinutes: String(repeatMinutes) };
   const form = useForm<SubscriptionValues>({ channel, address: "", minimumSeverity, topics, ...times });
-  const update = useMutation(trpc.subscriptions.update.mutationOptions(useRefresh(trpc.subscriptions.pathKey(), onClose)));
+  const update = useMutation(
+    trpc.subscriptions.update.mutationOptions(useRefresh(trpc.subscriptions.pathKey(), onClose)),
+  );
   const { type, placeholder } = channelTexts[channel];
   return (
     <FormDialog
@@ -63,7 +65,9 @@ export function EditSubscription({ subscription, onClose }: DialogProps) {
 export function PauseSubscription({ subscription, onClose }: DialogProps) {
   const trpc = useTRPC();
   const form = useForm({ until: "" });
-  const pause = useMutation(trpc.subscriptions.pause.mutationOptions(useRefresh(trpc.subscriptions.pathKey(), onClose)));
+  const pause = useMutation(
+    trpc.subscriptions.pause.mutationOptions(useRefresh(trpc.subscriptions.pathKey(), onClose)),
+  );
   const { subscriptionId } = subscription;
   return (
     <FormDialog

@@ -55,7 +55,11 @@ export function FilterFields({ form }: { form: FormState<SubscriptionValues> }) 
         {...form.field("minimumSeverity")}
         options={feedSeverities.map((severity) => ({ value: severity, label: severityTitles[severity] }))}
       />
-      <SelectField label="Notify" {...form.field("afterMinutes")} options={choicesOf(delays, afterMinutes, delayTitle)} />
+      <SelectField
+        label="Notify"
+        {...form.field("afterMinutes")}
+        options={choicesOf(delays, afterMinutes, delayTitle)}
+      />
       <SelectField
         label="Repeat critical alerts"
         name="repeatMinutes"

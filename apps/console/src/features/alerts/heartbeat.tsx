@@ -78,7 +78,9 @@ function HeartbeatDialog({ heartbeat, onClose }: { heartbeat: HeartbeatStatus; o
       description="The cluster requests this URL for as long as it serves and can send alerts. Use a monitor that raises an alarm when the requests stop."
       action="Save and send"
       form={form}
-      onSend={({ address, intervalSeconds }) => save.mutateAsync({ address: address.trim(), intervalSeconds: secondsOf(intervalSeconds) })}
+      onSend={({ address, intervalSeconds }) =>
+        save.mutateAsync({ address: address.trim(), intervalSeconds: secondsOf(intervalSeconds) })
+      }
       onClose={onClose}
       objectionTitle="Saved, but the first heartbeat was not delivered"
       objection={save.data?.problem}

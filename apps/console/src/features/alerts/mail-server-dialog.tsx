@@ -118,7 +118,14 @@ function MethodField({ form }: FieldsProps) {
     const usual = isUsual && ({ host, security: "starttls", port: "587" } as const);
     form.reset({ ...form.getValues(), method, secret: "", tokenUrl: "", ...usual });
   }
-  return <SelectField label="Authentication" {...form.field("method")} onChange={({ target }) => choose(target.value)} options={methods} />;
+  return (
+    <SelectField
+      label="Authentication"
+      {...form.field("method")}
+      onChange={({ target }) => choose(target.value)}
+      options={methods}
+    />
+  );
 }
 
 function OAuthFields({ form, hadSecret }: FieldsProps & { readonly hadSecret: boolean }) {
@@ -138,7 +145,13 @@ function OAuthFields({ form, hadSecret }: FieldsProps & { readonly hadSecret: bo
         hint={hadSecret ? `Leave empty to keep the current one. ${secretHint}` : secretHint}
         {...form.field("secret")}
       />
-      <TextField label="Token endpoint" hint="Leave empty for the provider's own." className="sm:col-span-2" {...verbatim} {...form.field("tokenUrl")} />
+      <TextField
+        label="Token endpoint"
+        hint="Leave empty for the provider's own."
+        className="sm:col-span-2"
+        {...verbatim}
+        {...form.field("tokenUrl")}
+      />
     </div>
   );
 }
@@ -153,11 +166,25 @@ function ServerFields({ form }: FieldsProps) {
   return (
     <>
       <div className="grid items-start gap-4 sm:grid-cols-[minmax(0,1fr)_180px_72px]">
-        <TextField label="Server" placeholder="mail.example.org" {...verbatim} {...form.field("host", { required: true })} />
-        <SelectField label="Security" {...form.field("security")} onChange={({ target }) => chooseSecurity(target.value)} options={securities} />
+        <TextField
+          label="Server"
+          placeholder="mail.example.org"
+          {...verbatim}
+          {...form.field("host", { required: true })}
+        />
+        <SelectField
+          label="Security"
+          {...form.field("security")}
+          onChange={({ target }) => chooseSecurity(target.value)}
+          options={securities}
+        />
         <TextField label="Port" inputMode="numeric" {...form.field("port", { required: true })} />
       </div>
-      <TextField label="From address" placeholder="Redoubt <redoubt@example.org>" {...form.field("from", { required: true })} />
+      <TextField
+        label="From address"
+        placeholder="Redoubt <redoubt@example.org>"
+        {...form.field("from", { required: true })}
+      />
     </>
   );
 }
@@ -187,7 +214,13 @@ function CertificateFields({ form }: FieldsProps) {
     <details ref={open}>
       <summary className="cursor-pointer text-ink-soft text-xs">Certificate options</summary>
       <TextArea className="mt-2" label="CA certificate (PEM)" spellCheck={false} {...authority} />
-      <TextField className="mt-2" label="Name in the certificate" hint="Only if it differs from the host name above." spellCheck={false} {...name} />
+      <TextField
+        className="mt-2"
+        label="Name in the certificate"
+        hint="Only if it differs from the host name above."
+        spellCheck={false}
+        {...name}
+      />
     </details>
   );
 }

@@ -68,7 +68,9 @@ export function NewSubscription() {
   return (
     <Form
       form={form}
-      onSend={(values) => add.mutateAsync({ channel: values.channel, address: values.address.trim(), ...filterOf(values) })}
+      onSend={(values) =>
+        add.mutateAsync({ channel: values.channel, address: values.address.trim(), ...filterOf(values) })
+      }
       className="flex flex-col gap-3"
     >
       {senders !== undefined && needs[channel]?.(senders) === null && <Missing channel={channel} />}

@@ -31,7 +31,15 @@ type SenderDialogProps<Values extends FieldValues> = Omit<FormDialogProps<Values
   readonly removal?: Removal;
 };
 
-function RemovalDialog({ removal, onRemove, onClose }: { removal: Removal; onRemove: () => Promise<unknown>; onClose: () => void }) {
+function RemovalDialog({
+  removal,
+  onRemove,
+  onClose,
+}: {
+  removal: Removal;
+  onRemove: () => Promise<unknown>;
+  onClose: () => void;
+}) {
   const { question, consequence, action } = removal;
   const frame = { title: question, description: consequence, action, onClose };
   return <FormDialog {...frame} form={useForm({})} onSend={() => onRemove().then(onClose)} />;
@@ -47,7 +55,10 @@ export function SenderDialog<Values extends FieldValues>({
   ...dialog
 }: SenderDialogProps<Values>) {
   const further = onRemove && (
-    <DialogButton look="ghost" dialog={(close) => <RemovalDialog removal={removal} onRemove={onRemove} onClose={close} />}>
+    <DialogButton
+      look="ghost"
+      dialog={(close) => <RemovalDialog removal={removal} onRemove={onRemove} onClose={close} />}
+    >
       {removal.label}
     </DialogButton>
   );

@@ -28,7 +28,9 @@ export function SilenceDialog({ name: firstName = "", onClose }: SilenceDialogPr
       description="Suppresses alerts for one subject. Incidents are still recorded, and any that are open when the silence expires raise an alert."
       action="Silence"
       form={form}
-      onSend={({ about, forMs, reason }) => add.mutateAsync({ about: about.trim() || null, reason, forMs: msOf(forMs) })}
+      onSend={({ about, forMs, reason }) =>
+        add.mutateAsync({ about: about.trim() || null, reason, forMs: msOf(forMs) })
+      }
       onClose={onClose}
     >
       <div className="grid items-start gap-4 sm:grid-cols-[minmax(0,1fr)_160px]">
@@ -37,7 +39,8 @@ export function SilenceDialog({ name: firstName = "", onClose }: SilenceDialogPr
           placeholder="everything"
           hint={
             <span aria-live="polite">
-              A server, node, client or operation.{matching !== undefined && ` Matches ${plural(matching, "open incident")}.`}
+              A server, node, client or operation.
+              {matching !== undefined && ` Matches ${plural(matching, "open incident")}.`}
             </span>
           }
           autoComplete="off"

@@ -39,8 +39,18 @@ export function SmsDialog({ gateway, onClose }: { gateway: SmsGateway | null; on
       onRemove={gateway === null ? undefined : () => save.mutateAsync(null)}
     >
       <div className="grid items-start gap-4 sm:grid-cols-[90px_minmax(0,1fr)]">
-        <SelectField label="Method" {...form.field("method")} options={methods.map((each) => ({ value: each, label: each }))} />
-        <TextField label="URL" type="url" placeholder="https://sms.example.org/messages" spellCheck={false} {...form.field("url", { required: true })} />
+        <SelectField
+          label="Method"
+          {...form.field("method")}
+          options={methods.map((each) => ({ value: each, label: each }))}
+        />
+        <TextField
+          label="URL"
+          type="url"
+          placeholder="https://sms.example.org/messages"
+          spellCheck={false}
+          {...form.field("url", { required: true })}
+        />
       </div>
       <TextField
         label="Header"

@@ -149,16 +149,29 @@ function Actions({ subscription, deliveries }: Omit<SubscriptionRowProps, "objec
         </Button>
       )}
       {pause !== null && (
-        <Button size="sm" aria-label={`Resume ${address}`} disabled={resume.isPending} onClick={() => resume.mutate({ subscriptionId })}>
+        <Button
+          size="sm"
+          aria-label={`Resume ${address}`}
+          disabled={resume.isPending}
+          onClick={() => resume.mutate({ subscriptionId })}
+        >
           Resume
         </Button>
       )}
       {pause === null && verifiedAt !== null && (
-        <DialogButton size="sm" aria-label={`Pause ${address}`} dialog={(close) => <PauseSubscription subscription={subscription} onClose={close} />}>
+        <DialogButton
+          size="sm"
+          aria-label={`Pause ${address}`}
+          dialog={(close) => <PauseSubscription subscription={subscription} onClose={close} />}
+        >
           Pause…
         </DialogButton>
       )}
-      <DialogButton size="sm" aria-label={`Edit ${address}`} dialog={(close) => <EditSubscription subscription={subscription} onClose={close} />}>
+      <DialogButton
+        size="sm"
+        aria-label={`Edit ${address}`}
+        dialog={(close) => <EditSubscription subscription={subscription} onClose={close} />}
+      >
         Edit…
       </DialogButton>
       <ConfirmButton
@@ -182,7 +195,9 @@ function VerifyForm({ subscriptionId, address }: { subscriptionId: string; addre
   const form = useForm({ code: "" });
   const refresh = useRefresh(trpc.subscriptions.pathKey());
   const verify = useMutation(trpc.subscriptions.verify.mutationOptions(refresh));
-  const resend = useMutation(trpc.subscriptions.resendCode.mutationOptions({ ...refresh, onMutate: () => form.reset() }));
+  const resend = useMutation(
+    trpc.subscriptions.resendCode.mutationOptions({ ...refresh, onMutate: () => form.reset() }),
+  );
   const { error, ...code } = form.field("code", { required: true });
   const failure = error ?? form.formState.errors.root?.message ?? (resend.error && problemOf(resend.error).sentence);
   return (

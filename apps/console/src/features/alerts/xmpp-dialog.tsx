@@ -31,7 +31,13 @@ export function XmppDialog({ sender, onClose }: { sender: XmppSender | null; onC
       objection={save.data?.xmpp?.problem}
     >
       <div className="grid items-start gap-4 sm:grid-cols-2">
-        <TextField label="Account" placeholder="redoubt@example.org" autoComplete="off" spellCheck={false} {...form.field("account", { required: true })} />
+        <TextField
+          label="Account"
+          placeholder="redoubt@example.org"
+          autoComplete="off"
+          spellCheck={false}
+          {...form.field("account", { required: true })}
+        />
         <TextField
           label="Password"
           type="password"
