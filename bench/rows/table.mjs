@@ -108,7 +108,7 @@ export class Table {
     await cluster.redoubt("down");
     removeData(this.#folder);
     const startedAt = performance.now();
-    await runToEnd(cluster, "restore", backup);
+    await runToEnd(cluster, "restore", backup, "--allow-revoked-credentials");
     return this.#secondsUntilServed(startedAt);
   }
 

@@ -178,7 +178,10 @@ describe("layouts", () => {
       expect(saved).toMatchObject({ warnings: [], isEncrypted: key.length > 0 });
       if (!isStopped) await redoubt("down");
       cluster.data = await prepare(layout);
-      expect(await redoubt("restore", file, ...key)).toMatchObject({ warnings: [], moment: saved.moment });
+      expect(await redoubt("restore", file, ...key, "--allow-revoked-credentials")).toMatchObject({
+        warnings: [expect.stringContaining("sessions"), expect.stringContaining("valid again")],
+        moment: saved.moment,
+      });
       await up();
       await expectExactState();
       await write();
@@ -320,7 +323,7 @@ describe("schedules, spare servers and lost data", () => {
     );
     await redoubt("down");
     cluster.data = await prepare({ name: "plain", script: ":" });
-    await redoubt("restore", file);
+    await redoubt("restore", file, "--allow-revoked-credentials");
     await up();
     await expectExactState();
     await soon("three replicas up", async () => (await cluster.status()).degrees["state-replica"].live === 3);

@@ -142,7 +142,7 @@ function checkRefusals(saved: Need) {
 const requests = saveUnderLoad();
 checkRefusals(requests);
 const restored = check("the backup is restored into another folder with other ports", [requests], async () => {
-  const flags = ["restore", file, "--port-base", String(other.portBase)];
+  const flags = ["restore", file, "--allow-revoked-credentials", "--port-base", String(other.portBase)];
   const { value, seconds } = await other.timed(...flags);
   expect([value.data, value.portBase]).toStrictEqual([other.data, other.portBase]);
   return `${seconds.toFixed(1)} s`;

@@ -10,6 +10,8 @@ import type { Caller, Json } from "./http.ts";
 import { isAlive, processesUsing, signalAll, startTicksOf } from "./processes.ts";
 import { until } from "./wait.ts";
 
+const DEV_LIMIT_MS = 60 * 60_000;
+
 export interface LocalOptions {
   readonly data: string;
   /** The first of 100 free ports. */
@@ -87,6 +89,15 @@ export class LocalCluster extends Cluster {
     Object.assign(this.caller, value.client, { key });
     Object.assign(this.access, value.console, { password: value.console.password ?? this.access.password });
     return { started: value, seconds };
+  }
+
+  /** Runs `redoubt dev` in a new data folder, until the cluster is stopped. */
+  async develop(application: string): Promise<void> {
+    const { output } = this.spawn(["dev", application, "--port-base", String(this.portBase)], {
+      limitMs: DEV_LIMIT_MS,
+    });
+    await until("redoubt dev serves", COMMAND_LIMIT_MS, () => assert.match(output.stderr, /watching /) ?? true);
+    Object.assign(this.caller, { url: `http://127.0.0.1:${this.portBase}`, key: this.secret("client-key") });
   }
 
   /** Replaces the certificates in a data folder by ones that end after this time. Returns their number. */

@@ -87,7 +87,7 @@ const restored = check(
     expect(await first.refusal("restore", file)).toContain("the hosts of the original cluster have this URL");
     for (const name of ["MANAGER", "AUTH"]) delete first.environment[`REDOUBT_DATABASE_URL_${name}`];
     const startedAt = performance.now();
-    await first.redoubt("restore", file);
+    await first.redoubt("restore", file, "--allow-revoked-credentials");
     const seconds = (performance.now() - startedAt) / 1_000;
     const up = await first.redoubt<{ client: Caller; console: { password: string | null } }>("up", "--detach");
     expect([up.client.key, up.console.password]).toEqual([cluster.caller.key, null]);

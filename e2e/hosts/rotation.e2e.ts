@@ -166,7 +166,7 @@ check("a backup restores with its passwords and an intact audit log", [loggedIn]
   for (const host of [first, ...others]) await host.kill();
   await first.boot();
   for (const name of ["MANAGER", "AUTH"]) delete first.environment[`REDOUBT_DATABASE_URL_${name}`];
-  await first.redoubt("restore", file, "--data", data);
+  await first.redoubt("restore", file, "--allow-revoked-credentials", "--data", data);
   await first.redoubt("up", "--detach", "--data", data);
   for (const member of members) await member.logIn().then(() => member.checkNote());
   expect(await first.redoubt("audit", "verify", "--data", data)).toMatchObject({ intact: true });

@@ -77,11 +77,12 @@ async function restore(service: Service): Promise<string> {
   await copy.follow(service.model);
   await cluster.redoubt("down");
   removeData(cluster.data);
-  const { code, stderr } = await cluster.command(["restore", backup.file]);
+  const { code, stderr } = await cluster.command(["restore", backup.file, "--allow-revoked-credentials"]);
   expect(code, stderr).toBe(0);
   expect.soft(stderr, "the warning of revoked credentials").toMatch(/revoked .* valid again/);
   await cluster.start();
   service.model = structuredClone(backup.model);
+  for (const each of service.model.credentials) each.isRevoked ||= each.kind === "session";
   // IDs are derived differently once retention has dropped history (docs/operate/backup.md).
   for (const entry of lost.filter(({ horizons }) => horizons === backup.model.horizons))
     if (entry.kind === "pay") await service.pay(entry, entry.key);

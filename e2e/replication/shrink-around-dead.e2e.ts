@@ -58,7 +58,7 @@ for (const how of ["restarted", "restored"])
     await cluster.stop();
     if (how === "restored") {
       cluster.data = join(cluster.data, "restored");
-      await cluster.redoubt("restore", file, "--port-base", String(cluster.portBase));
+      await cluster.redoubt("restore", file, "--allow-revoked-credentials", "--port-base", String(cluster.portBase));
     }
     await cluster.start();
     await cluster.complete(LIMIT_MS);

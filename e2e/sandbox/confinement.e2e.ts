@@ -11,7 +11,7 @@ import { beforeAll, expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { call, type Caller, callUntilAnswered, type Json } from "../harness/http.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
-import { after, check, checkShutdown, useCluster } from "../harness/suite.ts";
+import { after, check, checkShutdown, useStoppedCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 import { checkTrial } from "./trial-check.ts";
 
@@ -76,7 +76,8 @@ function checkInnocent(caller: Caller) {
   });
 }
 
-const cluster = useCluster(["--app", APPLICATION]);
+const cluster = useStoppedCluster();
+beforeAll(() => cluster.develop(APPLICATION));
 const { caller } = cluster;
 
 const bystander = createServer((socket) => socket.destroy());

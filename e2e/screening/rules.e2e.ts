@@ -78,7 +78,7 @@ check("a restored cluster has the rules with their hits and history", [failover]
   await cluster.redoubt("backup", file);
   await cluster.stop();
   cluster.data = join(cluster.data, "restored");
-  await cluster.redoubt("restore", file, "--port-base", String(cluster.portBase));
+  await cluster.redoubt("restore", file, "--allow-revoked-credentials", "--port-base", String(cluster.portBase));
   await cluster.start();
   expect(await statuses()).toEqual([403, 200]);
   expect(await rule("export")).toEqual(exported);

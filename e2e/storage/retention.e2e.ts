@@ -178,7 +178,7 @@ check("a backup with a horizon is verified and restored, and retention continues
   const { policy, horizon } = await show();
   closeConnections();
   await cluster.stop();
-  await restored.redoubt("restore", file, "--port-base", String(restored.portBase));
+  await restored.redoubt("restore", file, "--allow-revoked-credentials", "--port-base", String(restored.portBase));
   Object.assign(caller, (await restored.start()).started.client);
   expect(await sumOfBalances(caller, 401, 420)).toBe(balances);
   await until("the horizon moves in the restored cluster", LIMIT_MS, async () => {

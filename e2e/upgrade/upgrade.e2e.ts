@@ -186,7 +186,7 @@ const upgrades: Record<string, (old: Cluster, cluster: LocalCluster, load: Load)
     await old.redoubt("backup", file);
     await old.redoubt("down");
     rmSync(cluster.data, { recursive: true });
-    await cluster.redoubt("restore", file);
+    await cluster.redoubt("restore", file, "--allow-revoked-credentials");
     await cluster.start();
   },
 };

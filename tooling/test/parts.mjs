@@ -37,6 +37,7 @@ const sharingFullParts = [
   { name: "support", minutes: 6, e2e: "access/support" },
   { name: "users", minutes: 10, e2e: "access/users" },
   { name: "backup", minutes: 16, e2e: "backup/backup", aliases: ["recovery"] },
+  { name: "backup-credentials", minutes: 8, e2e: "backup/credentials" },
   { name: "backup-layouts", minutes: 30, e2e: "backup/backup-layouts" },
   { name: "backup-s3", minutes: 50, e2e: "backup/s3" },
   { name: "failures", minutes: 12, e2e: "conduit/failures" },

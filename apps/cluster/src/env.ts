@@ -110,6 +110,11 @@ export const wholeEnvironment = (): Record<string, string> => ({ ...process.env 
 const DATABASE_URL = "REDOUBT_DATABASE_URL_";
 
 const LIBPQ_FILES = ["sslrootcert", "sslcert", "sslkey", "sslcrl"];
+/** Those that Redoubt cannot meet are refused with the URL. */
+const LIBPQ_REQUIREMENTS = [
+  ...["channel_binding", "require_auth", "ssl_min_protocol_version", "ssl_max_protocol_version"],
+  ...["gssencmode", "sslcertmode", "sslcrldir", "requirepeer", "requiressl"],
+];
 /** The part before an omitted host, as in `postgresql://user@/name?host=/run/postgresql`. */
 const BEFORE_OMITTED_HOST = /^postgres(?:ql)?:\/\/(?:[^/?#]*@)?(?=(?::\d*)?\/)/;
 
@@ -127,12 +132,12 @@ function selfContained(typed: string): string {
   url.username ||= encodeURIComponent(PGUSER || USER);
   url.password ||= encodeURIComponent(PGPASSWORD);
   url.port ||= PGPORT;
-  const names = ["options", "channel_binding", ...LIBPQ_FILES];
+  const names = ["options", ...LIBPQ_REQUIREMENTS, ...LIBPQ_FILES];
   if (withHost !== given) names.push("host");
   // `ssl=true` is another spelling of an sslmode.
   if (!url.searchParams.has("ssl")) names.push("sslmode");
   for (const name of names) {
-    const value = url.searchParams.getAll(name).at(-1) ?? process.env[`PG${name.replace("_", "").toUpperCase()}`];
+    const value = url.searchParams.getAll(name).at(-1) ?? process.env[`PG${name.replaceAll("_", "").toUpperCase()}`];
     if (value) url.searchParams.set(name, LIBPQ_FILES.includes(name) && value !== "system" ? resolve(value) : value);
   }
   return url.href;

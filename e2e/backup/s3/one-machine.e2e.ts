@@ -46,8 +46,10 @@ const started = step(async () => {
 
 const manual = check("a backup is uploaded in parts, verified, and never overwritten", [started], async () => {
   const url = `s3://${BUCKET}/manual/one`;
-  const saved = await json(run(s3.variables(), "backup", url));
-  expect(saved).toMatchObject({ file: url, warnings: [expect.stringContaining("encrypt with --key-file")] });
+  const create = (to: string) => run(s3.variables(), "backup", to, "--allow-unencrypted");
+  expect(await refusal(run(s3.variables(), "backup", url))).toContain("encrypt the backup with --key-file");
+  const saved = await json(create(url));
+  expect(saved).toMatchObject({ file: url, isEncrypted: false });
   expect(saved.bytes).toBeGreaterThan(BALLAST_BYTES);
   const elsewhere = startRedoubt(original.with({ data: join(scratch.data, "nothing") }), s3.variables("reader"), [
     "backup",
@@ -55,8 +57,8 @@ const manual = check("a backup is uploaded in parts, verified, and never overwri
     url,
   ]);
   expect(await json(elsewhere)).toMatchObject({ bytes: saved.bytes, moment: saved.moment });
-  expect(await refusal(run(s3.variables(), "backup", url))).toContain("already exists");
-  expect(await refusal(run(s3.variables(), "backup", `s3://${BUCKET}/manual/`))).toContain("is a folder");
+  expect(await refusal(create(url))).toContain("already exists");
+  expect(await refusal(create(`s3://${BUCKET}/manual/`))).toContain("is a folder");
   return `${(saved.bytes / 1e6).toFixed(1)} MB`;
 });
 
@@ -70,7 +72,9 @@ check("a schedule that cannot work is refused with its cause", [started], async 
     [s3.variables(), "s3://no-such-bucket/x", "the bucket does not exist"],
   ];
   for (const [variables, folder, cause] of cases)
-    expect(await refusal(run(variables, "backup", "schedule", "--every", "1h", "--folder", folder))).toContain(cause);
+    expect(
+      await refusal(run(variables, "backup", "schedule", "--every", "1h", "--folder", folder, ...keyFlags())),
+    ).toContain(cause);
   expect((await shown()).schedule).toBeNull();
 });
 
@@ -183,7 +187,7 @@ check("another machine restores with only the URL, the credentials and the key f
   const { caller, before } = await started();
   await destroyFirstMachine();
   const restore = (...flags: string[]) =>
-    startRedoubt(replacement, s3.variables("reader"), ["restore", FOLDER, ...flags]);
+    startRedoubt(replacement, s3.variables("reader"), ["restore", FOLDER, "--allow-revoked-credentials", ...flags]);
   expect(await refusal(restore())).toContain("is encrypted");
   const startedAt = performance.now();
   expect(await json(restore(...keyFlags()))).toMatchObject({ moment: saved.moment });

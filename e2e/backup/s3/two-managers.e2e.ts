@@ -26,7 +26,7 @@ async function goodBackup(host: Cluster, after?: string): Promise<string> {
 }
 
 check("the next manager backs up to the bucket, and prunes its predecessor's backup", [started], async () => {
-  const flags = ["--every", "1m", "--keep", "1", "--folder", `s3://${BUCKET}/hosts`];
+  const flags = ["--every", "1m", "--keep", "1", "--folder", `s3://${BUCKET}/hosts`, "--allow-unencrypted"];
   await outputOf("backup schedule", startRedoubt(first, s3.variables(), ["backup", "schedule", ...flags]));
   const earlier = await goodBackup(first);
   await first.stop();

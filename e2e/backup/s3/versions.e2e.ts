@@ -127,7 +127,7 @@ check("deleted and overwritten backups are listed and verified without a cluster
 
 check("the cluster is restored after all its backups were deleted with its credentials", [wiped], async () => {
   const { last, asked, total } = await saved();
-  const restore = elsewhere("restore", FOLDER, ...keyFlags());
+  const restore = elsewhere("restore", FOLDER, "--allow-revoked-credentials", ...keyFlags());
   expect(await json(restore)).toMatchObject({ moment: last.moment });
   expect(restore.output.stderr).toContain(`warning: ${last.file} was overwritten`);
   const caller: Caller = (await replacement.start()).started.client;

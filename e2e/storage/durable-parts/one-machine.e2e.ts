@@ -217,7 +217,7 @@ check("without both databases and the user key: a degraded backup, and a restore
   await cluster.stop();
 
   cluster.data = copy("restored");
-  await succeed(cluster, "restore", join(cluster.data, "..", "degraded.backup"));
+  await succeed(cluster, "restore", join(cluster.data, "..", "degraded.backup"), "--allow-revoked-credentials");
   await fail(cluster, /manager's database is refused: it is empty/, "up", "--detach");
   await succeed(cluster, "database", "accept", "manager");
   expect(await succeed(cluster, "up", "--detach")).toContain("warning: the login database is refused");

@@ -101,7 +101,7 @@ check("a backup through the pooler leaves no lock, and restores onto bundled dat
   cluster.data = join(cluster.data, "..", "restored");
   // The start must find the build that the restore used, whichever one the suite prefers.
   delete process.env.REDOUBT_POSTGRES;
-  await cluster.redoubt("restore", file, "--postgres", "npm");
+  await cluster.redoubt("restore", file, "--allow-revoked-credentials", "--postgres", "npm");
   await cluster.start();
   expect(await balance(cluster.caller, CUSTOMER)).toStrictEqual(saved);
   expect((await cluster.redoubt("client", "list")).map(({ client }: { client: string }) => client)).toStrictEqual(

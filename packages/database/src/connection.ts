@@ -5,7 +5,7 @@
  * session state except `sessionSettings`: it uses SET LOCAL, transaction-level advisory locks and unnamed prepared statements.
  */
 import pg from "pg";
-import { requireChannelBinding } from "./channel-binding.ts";
+import { requireAuthentication } from "./authentication.ts";
 import { firstConnection, needsWritable, READ_ONLY, requireWritable, serversOf } from "./hosts.ts";
 import { channelBindingOf, negotiationOf, type TlsAttempt, tlsAttempts, withoutTlsParameters } from "./tls.ts";
 
@@ -35,7 +35,7 @@ class Client extends pg.Client {
   constructor(config: ClientConfig = {}) {
     const binding = config.connectionString === undefined ? "disable" : channelBindingOf(config.connectionString);
     super({ ...config, enableChannelBinding: binding !== "disable" && Boolean(config.ssl) });
-    if (binding === "require") requireChannelBinding(this);
+    if (config.connectionString !== undefined) requireAuthentication(this, config.connectionString);
     this.#settings = config.keepsServerSettings ? {} : sessionSettings;
     this.#hasOptions = /[?&]options=/.test(config.connectionString ?? "");
     // Without a listener, a connection that breaks between two queries would crash the process. adapter-pg removes its own

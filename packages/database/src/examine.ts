@@ -6,6 +6,7 @@ import { serversOf } from "./hosts.ts";
 import { schemaOf } from "./session.ts";
 import { parametersOf, TlsSettingError } from "./tls.ts";
 
+export { type CredentialKind, revokeCredentials } from "./credentials.ts";
 export { repairAuditTimes } from "./manager/audit-times.ts";
 export * from "./stamp.ts";
 export { ignoredParameters } from "./tls.ts";

@@ -36,3 +36,26 @@ test.each(["utf8", "utf16le"] as const)("a certificate file in %s may have a byt
   writeFileSync(file, `\ufeff${PEM}`, encoding);
   expect(tlsAttempts(`${BASE}?sslmode=verify-ca&sslrootcert=${file}`)).toMatchObject([{ ca: PEM }]);
 });
+
+test.each([
+  "gssencmode=require",
+  "sslcertmode=require",
+  "sslcrldir=/crls",
+  "hostaddr=127.0.0.1",
+  "dbname=other",
+  "service=main",
+  "passfile=/passwords",
+  "requiressl=1",
+  "sslaccept=strict",
+  "sslmod=verify-full",
+  "ssl_min_protocol_version=1.3",
+])("%s is refused by name, because it would have no effect", (query) => {
+  expect(() => encrypts(query)).toThrow(query.split("=")[0]);
+});
+
+test("parameters that require nothing are accepted, and the TLS version is passed on", () => {
+  expect(encrypts("gssencmode=disable&connect_timeout=5&application_name=bank")).toEqual([true, false]);
+  expect(tlsAttempts(`${BASE}?sslmode=require&ssl_min_protocol_version=tlsv1.3`)).toMatchObject([
+    { minVersion: "TLSv1.3" },
+  ]);
+});

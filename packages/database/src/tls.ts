@@ -14,18 +14,20 @@ export type TlsAttempt = ConnectionOptions | false;
 
 const MODES = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
 const TLS_PARAMETER = /^(ssl(mode|rootcert|cert|key|password|crl|negotiation)?|uselibpqcompat)(=|$)/;
-const IGNORED = [
-  "require_auth",
-  "gssencmode",
-  "sslcertmode",
-  "sslcrldir",
-  "ssl_min_protocol_version",
-  "connect_timeout",
-  "hostaddr",
-  "dbname",
-  "passfile",
-  "service",
-];
+/** These have their effect here or in node-postgres. examine.ts checks Prisma's `schema`. */
+const SUPPORTED = `host port user password options application_name fallback_application_name client_encoding schema
+  target_session_attrs channel_binding require_auth ssl_min_protocol_version ssl_max_protocol_version statement_timeout
+  query_timeout lock_timeout idle_in_transaction_session_timeout`.split(/\s+/);
+/** These only tune a connection, in libpq or Prisma. */
+const IGNORED = `connect_timeout keepalives keepalives_idle keepalives_interval keepalives_count tcp_user_timeout
+  load_balance_hosts sslcompression sslsni connection_limit pool_timeout socket_timeout statement_cache_size
+  pgbouncer`.split(/\s+/);
+/** Supported with the values that require nothing more. */
+const SUPPORTED_VALUES = new Map([
+  ["gssencmode", ["disable", "prefer"]],
+  ["sslcertmode", ["disable", "allow"]],
+]);
+const TLS_VERSIONS = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"] as const;
 /** The `sslmode` that each value of node-postgres's `ssl` parameter stands for. */
 const MODE_BY_SSL = new Map([
   ["true", "verify-full"],
@@ -66,7 +68,23 @@ export function channelBindingOf(url: string): "disable" | "prefer" | "require" 
   throw new TlsSettingError("channel_binding must be one of disable, prefer, require");
 }
 
-/** The parameters of a URL that libpq knows and node-postgres does not. */
+/** An unknown parameter may ask for a protection or another server, or be a misspelt one that does. */
+function refuseUnsupported(parameters: URLSearchParams): void {
+  for (const [name, value] of parameters) {
+    if (TLS_PARAMETER.test(name) || SUPPORTED.includes(name) || IGNORED.includes(name)) continue;
+    const values = SUPPORTED_VALUES.get(name);
+    if (values?.includes(value)) continue;
+    // A password with an unescaped "?" or "&" would end up here.
+    const shown = /^[A-Za-z_]{1,40}$/.test(name) ? `the parameter ${name}` : "a parameter of the URL";
+    throw new TlsSettingError(
+      values
+        ? `${name} must be one of ${values.join(", ")}`
+        : `${shown} is not supported: give the URL without it (see docs/operate/postgres.md#tls)`,
+    );
+  }
+}
+
+/** The parameters of a URL that have no effect, and require nothing. */
 export function ignoredParameters(url: string): string[] {
   const parameters = parametersOf(url);
   // Redoubt writes to each of its databases.
@@ -89,6 +107,7 @@ export function withoutTlsParameters(url: string): string {
  */
 export function tlsAttempts(url: string): TlsAttempt[] {
   const parameters = parametersOf(url);
+  refuseUnsupported(parameters);
   const mode = modeOf(parameters);
   const isSocket = /^(\/|%2f)/i.test(parameters.get("host") || new URL(url).hostname);
   const needsTls = channelBindingOf(url) === "require";
@@ -96,7 +115,7 @@ export function tlsAttempts(url: string): TlsAttempt[] {
     if (needsTls) throw new TlsSettingError("channel_binding=require needs TLS, which this URL turns off");
     return [false];
   }
-  const secure = { ...verification(mode, parameters), ...clientCertificate(parameters) };
+  const secure = { ...verification(mode, parameters), ...clientCertificate(parameters), ...versions(parameters) };
   if (needsTls || negotiationOf(url) === "direct") return [secure];
   if (mode === "allow") return [false, secure];
   return mode === "prefer" ? [secure, false] : [secure];
@@ -117,6 +136,16 @@ function modeOf(parameters: URLSearchParams): string {
   return mode;
 }
 
+function versions(parameters: URLSearchParams): ConnectionOptions {
+  const [minVersion, maxVersion] = ["ssl_min_protocol_version", "ssl_max_protocol_version"].map((name) => {
+    const given = parameters.get(name)?.toLowerCase();
+    const version = TLS_VERSIONS.find((each) => each.toLowerCase() === given);
+    if (given && !version) throw new TlsSettingError(`${name} must be one of ${TLS_VERSIONS.join(", ")}`);
+    return version;
+  });
+  return { ...(minVersion && { minVersion }), ...(maxVersion && { maxVersion }) };
+}
+
 /** The contents of the file that a parameter names, or else of its default in ~/.postgresql if that exists. */
 function fileOf(parameters: URLSearchParams, name: string, defaultName: string): string | undefined {
   const named = parameters.get(name);
@@ -132,13 +161,16 @@ function fileOf(parameters: URLSearchParams, name: string, defaultName: string):
 function verification(mode: string, parameters: URLSearchParams): ConnectionOptions {
   const ca = parameters.get("sslrootcert") === "system" ? undefined : fileOf(parameters, "sslrootcert", "root.crt");
   if (ca === undefined && !mode.startsWith("verify-")) return { rejectUnauthorized: false };
-  if (ca === undefined) return { rejectUnauthorized: true, ca: systemAuthorities(), checkServerIdentity: checkName };
+  const revocations = () => fileOf(parameters, "sslcrl", "root.crl")?.split(/(?<=-----END X509 CRL-----)\s*(?=-----)/);
+  if (ca === undefined) {
+    const crl = parameters.get("sslcrl") ? revocations() : undefined;
+    return { rejectUnauthorized: true, ca: systemAuthorities(), ...(crl && { crl }), checkServerIdentity: checkName };
+  }
   if (!ca.includes("CERTIFICATE-----")) throw new TlsSettingError("the sslrootcert file contains no PEM certificate");
-  const crl = fileOf(parameters, "sslcrl", "root.crl")?.split(/(?<=-----END X509 CRL-----)\s*(?=-----)/);
   return {
     rejectUnauthorized: true,
     ca,
-    crl,
+    crl: revocations(),
     checkServerIdentity: mode === "verify-full" ? checkName : () => undefined,
   };
 }
@@ -152,6 +184,7 @@ function checkName(host: string, certificate: PeerCertificate): Error | undefine
 }
 
 function clientCertificate(parameters: URLSearchParams): ConnectionOptions {
+  if (parameters.get("sslcertmode") === "disable") return {};
   const cert = fileOf(parameters, "sslcert", "postgresql.crt");
   if (cert === undefined) return {};
   const key = fileOf(parameters, "sslkey", "postgresql.key");

@@ -1,6 +1,7 @@
 /** Where a backup and its key may be stored, relative to the data folder. Symbolic links are resolved first. */
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { isUrl } from "@redoubt/shared";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { type BackupKey, readKeyFile } from "./encryption.ts";
 
@@ -34,4 +35,12 @@ export function readKeyOutside(data: string, keyFile: string): BackupKey {
   if ([data, ...MANAGED.map((name) => join(data, name))].some((folder) => isWithin(keyFile, folder)))
     throw new RefusedError(`--key-file: ${keyFile} is inside the data folder and would be lost with it; move it`);
   return readKeyFile(keyFile);
+}
+
+/** @throws RefusedError if a bucket would get the cluster's keys in the clear, and nobody has chosen that */
+export function requireEncryption(place: string, keyFile: string | null | undefined, allowUnencrypted = false): void {
+  if (!isUrl(place) || keyFile || allowUnencrypted) return;
+  throw new RefusedError(
+    `whoever can read ${place} would get all of the cluster's keys and data: encrypt the backup with --key-file, or accept that with --allow-unencrypted (see docs/operate/backup.md#encryption)`,
+  );
 }

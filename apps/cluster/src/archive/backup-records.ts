@@ -47,6 +47,7 @@ export const scheduleSchema = z
       .nullable(),
     keyFile: absolutePath.nullable(),
     withoutStores: z.boolean().optional(),
+    allowUnencrypted: z.boolean().optional(),
   })
   .refine(
     ({ intervalSeconds, dailyAt }) => (intervalSeconds === null) !== (dailyAt === null),

@@ -9,6 +9,7 @@ import { openObjectStorage } from "../adapters/s3/index.ts";
 import { recordOwnProcess } from "../adapters/supervisor/index.ts";
 import { ownProcessIdentity } from "../adapters/supervisor/process-identity.ts";
 import { tryOr } from "../adapters/try-or.ts";
+import { requireEncryption } from "../archive/backup-places.ts";
 import { type RunRecord, readBackupState, runFile, writeRunRecord } from "../archive/backup-records.ts";
 import { bucketStore } from "../archive/backup-store.ts";
 import { accessFor, siteOf } from "../archive/bucket-access.ts";
@@ -39,6 +40,8 @@ export interface BackupRequest {
   readonly data: string;
   readonly file?: string;
   readonly keyFile?: string;
+  readonly allowUnencrypted?: boolean;
+  readonly allowRevokedCredentials?: boolean;
   readonly allowsDegraded?: boolean;
   readonly withoutStores?: boolean;
   readonly portBase?: number;
@@ -121,6 +124,7 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
     writeRunRecord(data, record);
     // So that `redoubt down` stops it.
     if (isOfManager) recordOwnProcess(layout.run, "scheduled-backup");
+    requireEncryption(file, keyFile, request.allowUnencrypted);
     const access = isUrl(file) ? accessFor(data) : undefined;
     const storage = access && openObjectStorage(access, interrupted);
     record.site = siteOf(data, access);
@@ -195,7 +199,7 @@ export async function restore(request: BackupRequest, print: Print, interrupted:
   const key = keyOf(request);
   const { file, source } = await locate(request, print, interrupted);
   const record = newRecord("backup.restore", { ...request, file });
-  const { only } = request;
+  const { only, allowRevokedCredentials } = request;
   if (only !== undefined)
     return changeParts(
       request,
@@ -203,13 +207,14 @@ export async function restore(request: BackupRequest, print: Print, interrupted:
       print,
       (data, cluster) =>
         withProgress(print, (progress) =>
-          restoreParts({ file, data, cluster }, only, { source, key, progress, interrupted }),
+          restoreParts({ file, data, cluster, allowRevokedCredentials }, only, { source, key, progress, interrupted }),
         ),
     );
   const place = {
     data: resolve(request.data),
     portBase: checkPortBase(request.portBase),
     databases: readDatabaseEnvironment(),
+    allowRevokedCredentials,
   };
   // Only now, because the variables complete the URLs of external databases.
   dropPostgresEnvironment();
@@ -226,7 +231,7 @@ export function accept(request: BackupRequest, print: Print): Promise<Restored> 
   };
   return changeParts(request, record, print, async (data, cluster) => ({
     moment: record.startedAt,
-    warnings: await acceptDatabase({ data, cluster, name }),
+    warnings: await acceptDatabase({ data, cluster, name, allowRevokedCredentials: request.allowRevokedCredentials }),
   }));
 }
 

@@ -11,6 +11,7 @@ import { type RunRecord, writeRunRecord } from "../archive/backup-records.ts";
 import { collect } from "../archive/byte-reader.ts";
 import { fileError, messageOf } from "../archive/file-errors.ts";
 import { ROWS_FOLDER } from "../archive/format.ts";
+import { nextVersion } from "../configuration-manager/storage/memory.ts";
 import type { ManagerMemory } from "../configuration-manager/storage/memory-parts.ts";
 import { checkAnswers, checkNames, recordDatabases } from "../launch/databases/external-databases.ts";
 import { nodesHere, writeSecret } from "../launch/prepare.ts";
@@ -19,6 +20,7 @@ import { type ClusterFile, writeClusterFile } from "../runtime/configuration/clu
 import { dataLayout } from "../runtime/data-layout.ts";
 import { databasesOf, type ExternalDatabases } from "../runtime/databases.ts";
 import { readDatabaseRecord, STAMPED_DATABASES, writeDatabaseRecord } from "../runtime/identity/database-record.ts";
+import { Revocation, replaceTokenSecrets } from "./credentials.ts";
 import { MERGED_NODES, type MergedHosts, mergeHosts, refuseFormerDatabases } from "./hosts/one-machine.ts";
 import { names } from "./inventory.ts";
 import { checkTarget, RestoreTarget } from "./restore-target.ts";
@@ -47,6 +49,7 @@ export interface Place {
   readonly portBase: number | undefined;
   /** Must be empty. */
   readonly databases: ExternalDatabases;
+  readonly allowRevokedCredentials?: boolean | undefined;
 }
 
 /**
@@ -65,9 +68,6 @@ export async function restoreBackup(record: RunRecord, place: Place, reading: Re
     );
     refuseFormerDatabases(about, place.databases);
     await checkAnswers(place.databases, "new");
-    reading.progress.print(
-      `warning: passwords, tokens, client keys and secrets that were changed or revoked after ${about.moment} will be valid again; revoke them again (see docs/operate/backup.md#after-a-restore)`,
-    );
     return await restoreInto(new RestoreTarget(place.data), record, place, inspection, reading);
   } catch (error) {
     throw fileError(error, "write", place.data);
@@ -84,13 +84,16 @@ async function restoreInto(
   const { data } = place;
   const { about, inventory, gaps, bytes } = inspection;
   const { progress, interrupted } = reading;
-  const databases = new RestoredDatabases(data, about, place.databases, progress.print);
+  const revocation = new Revocation(place.allowRevokedCredentials === true, inspection.defaultKey);
+  const databases = new RestoredDatabases(data, about, place.databases, revocation, progress.print);
   try {
     const portBase = place.portBase ?? inventory.cluster.portBase;
     const { host, nodes: savedNodes } = inventory.cluster;
     const nodes = await nodesHere(host ? MERGED_NODES : savedNodes.length, portBase);
     const merged = host && mergeHosts(inventory, nodes);
-    const folders = await extract({ file: record.file, data, databases, gathered: merged }, inspection, reading);
+    const restored = afterRestore(merged?.memory ?? inventory.memory);
+    const extraction = { file: record.file, data, databases, gathered: merged, memory: JSON.stringify(restored) };
+    const folders = await extract(extraction, inspection, reading);
     await databases.finish();
     await createCertificateAuthority(dataLayout(data).authority, inventory.cluster.name);
     if (merged) noteAdministratorShown(data);
@@ -99,14 +102,20 @@ async function restoreInto(
     recordDatabases(data, place.databases);
     for (const name of STAMPED_DATABASES) {
       // A database that the backup lacks is refused, until it is restored or accepted.
-      const lacking = { ...readDatabaseRecord(data, name), stamp: { id: randomUUID(), revision: 0 } };
-      writeDatabaseRecord(data, name, name in about.databases ? {} : lacking);
+      const lacking = () => ({
+        essentials: revocation.inRecord(readDatabaseRecord(data, name)?.essentials),
+        stamp: { id: randomUUID(), revision: 0 },
+      });
+      writeDatabaseRecord(data, name, name in about.databases ? {} : lacking());
     }
+    replaceTokenSecrets(data);
     const warnings = [...inspection.warnings, ...gaps.map(rebuiltAfterRestore), ...ownerWarning(data)];
     warnings.push(...(merged?.warnings ?? []), ...authorityWarning(data, inventory.cluster));
+    warnings.push(...revocation.finish(data));
     const result = { endedAt: new Date().toISOString(), error: null, moment: about.moment, bytes, warnings };
     writeRunRecord(data, { ...record, result });
-    writeClusterFile(data, { ...(merged?.cluster ?? inventory.cluster), portBase, nodes });
+    const configurationVersionMin = restored.configurationVersion;
+    writeClusterFile(data, { ...(merged?.cluster ?? inventory.cluster), portBase, nodes, configurationVersionMin });
     interrupted.throwIfAborted();
     await target.commit([...folders, dataLayout(data).authority, ...databases.folders]);
     return { data, portBase, cluster: about.cluster, moment: about.moment, warnings };
@@ -130,11 +139,13 @@ interface Extraction {
   readonly databases: RestoredDatabases;
   /** For a cluster that other hosts could join. */
   readonly gathered: MergedHosts | undefined;
+  /** Replaces the manager's memory. */
+  readonly memory: string;
 }
 
 /** @returns the folders in which files were created */
 async function extract(
-  { file, data, databases, gathered: merged }: Extraction,
+  { file, data, databases, gathered: merged, memory }: Extraction,
   { about, inventory, gaps, bytes }: Inspection,
   { source, key, progress, interrupted }: Reading,
 ): Promise<Set<string>> {
@@ -156,7 +167,7 @@ async function extract(
       mkdirSync(dirname(path), { recursive: true, mode: isCode ? 0o755 : 0o700 });
       folders.add(dirname(path));
       await pipeline(pieces, newFile(path, isCode ? 0o644 : 0o600));
-      if (name === inventory.memoryFile) writeSecret(path, withRestore(merged?.memory ?? inventory.memory));
+      if (name === inventory.memoryFile) writeSecret(path, memory);
     } catch (error) {
       throw fileError(error, "write", path);
     }
@@ -171,9 +182,10 @@ async function extract(
   return folders;
 }
 
-function withRestore(text: string): string {
+function afterRestore(text: string): ManagerMemory {
   const memory = JSON.parse(text) as ManagerMemory;
-  return JSON.stringify({ ...memory, restores: [...(memory.restores ?? []), Date.now()] });
+  const configurationVersion = nextVersion(memory.configurationVersion ?? 0);
+  return { ...memory, configurationVersion, restores: [...(memory.restores ?? []), Date.now()] };
 }
 
 /** Only the first host has these files. Without them, `redoubt up` would print a password that no user has. */

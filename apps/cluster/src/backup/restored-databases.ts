@@ -13,17 +13,20 @@ import { type About, copiesOf } from "../archive/format.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import type { ExternalDatabases } from "../runtime/databases.ts";
+import type { Revocation } from "./credentials.ts";
 
 interface Current {
   readonly name: string;
   embedded?: { readonly postgres: RunningPostgres; readonly staging: string };
   loader?: DatabaseLoader;
+  url?: string;
 }
 
 export class RestoredDatabases {
   readonly #data: string;
   readonly #about: About;
   readonly #external: ExternalDatabases;
+  readonly #revocation: Revocation;
   readonly #print: (line: string) => void;
   readonly #begun = new Set<string>();
   /** The saved database, and then its copies. */
@@ -33,10 +36,17 @@ export class RestoredDatabases {
   /** Instances start in turn, because each chooses a free port. */
   #starting: Promise<unknown> = Promise.resolve();
 
-  constructor(data: string, about: About, external: ExternalDatabases, print: (line: string) => void) {
+  constructor(
+    data: string,
+    about: About,
+    external: ExternalDatabases,
+    revocation: Revocation,
+    print: (line: string) => void,
+  ) {
     this.#data = data;
     this.#about = about;
     this.#external = external;
+    this.#revocation = revocation;
     this.#print = print;
   }
 
@@ -91,6 +101,7 @@ export class RestoredDatabases {
       this.#print(`restoring the database ${current.name}`);
       const url = current === embedded ? await this.#start(current) : this.#external[current.name];
       if (url === undefined) return;
+      current.url = url;
       current.loader = await DatabaseLoader.open(url, migrationsDirectory(saved.schema), saved.migrations);
       if (saved.schema !== "master") return;
       if (current === embedded) await current.loader.truncate();
@@ -124,6 +135,7 @@ export class RestoredDatabases {
   async #commit(all: Current[]): Promise<void> {
     await this.#withEach(async (current) => {
       await current.loader?.commit();
+      if (current.url !== undefined) await this.#revocation.inDatabase(current.name, current.url);
       await stop(current);
     }, all);
     const template = all.find(({ embedded }) => embedded)?.embedded?.postgres.dataDirectory;

@@ -46,7 +46,8 @@ export async function writeStoredCluster(data: string): Promise<void> {
   put(data, `applications/${hash}/manifest.json`, JSON.stringify(manifest));
   for (const name of ["key.pem", "certificate.pem", "membership-key.pem", "membership-key.pem.pub"])
     put(data, `ca/${name}`, name);
-  for (const name of ["admin-token", "auth-secret", "user-key"]) put(data, `secrets/${name}`, name);
+  for (const name of ["admin-token", "auth-secret"]) put(data, `secrets/${name}`, name);
+  put(data, "secrets/user-key", "user-key".repeat(4));
   const cluster = {
     format: 1,
     dataFormat: 8,

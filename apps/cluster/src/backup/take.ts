@@ -103,10 +103,10 @@ async function save(
 }
 
 /** @returns a warning */
-async function checkTarget({ data, file, keyFile, storage }: BackupOrder): Promise<string | undefined> {
+async function checkTarget({ data, file, storage }: BackupOrder): Promise<string | undefined> {
   if (storage) {
     await checkNewObject(storage, file);
-    return keyFile ? undefined : "whoever can read the bucket can read the cluster's secrets; encrypt with --key-file";
+    return undefined;
   }
   try {
     accessSync(dirname(file), constants.W_OK);

@@ -22,6 +22,7 @@ const TOP_LEVEL = ["cluster.json", "ca", "secrets", "first-start", "nodes", "app
 const JOURNALS_MAX = 128;
 const PROBLEMS_SHOWN = 12;
 const NEWLINE = 0x0a;
+const DEFAULT_KEY = "secrets/client-key";
 
 /** A backup that is not a local file. */
 export interface Source {
@@ -40,6 +41,8 @@ export interface Reading {
 export interface Inspection {
   readonly about: About;
   readonly inventory: Inventory;
+  /** The key of the client `default`. */
+  readonly defaultKey: string | undefined;
   readonly bytes: number;
   readonly files: number;
   readonly rows: number;
@@ -90,7 +93,8 @@ class Contents {
     const [top = "", database, table] = name.split("/");
     if (!TOP_LEVEL.includes(top)) throw damagedFile(file, `${name} does not belong in a backup`);
     if (top === ROWS_FOLDER) return this.#countRows(`${database}/${table}`, pieces);
-    const isDescription = name === "cluster.json" || ["memory.json", HORIZON_FILE].includes(basename(name));
+    const isDescription =
+      ["cluster.json", DEFAULT_KEY].includes(name) || ["memory.json", HORIZON_FILE].includes(basename(name));
     const isKept = isDescription || this.#becomesLastSegment(name);
     if (isKept && (size > SEGMENT_BYTES_MAX || this.#lastSegments.size > JOURNALS_MAX))
       throw damagedFile(file, `${name} exceeds the limits of a cluster`);
@@ -162,7 +166,17 @@ export async function inspectBackup(file: string, reading: Reading): Promise<Ins
   if (fatal.length > 0) throw incomplete(file, [...fatal, ...gaps.map(describeGap)]);
   const rows = [...contents.rows.values()].reduce((sum, count) => sum + count, 0);
   const lacking = ["manager", "auth"].filter((name) => !(name in about.databases)).map(lackingDatabase);
-  return { about, inventory, bytes, files: contents.files.size, rows, gaps, warnings: [...warnings, ...lacking] };
+  const defaultKey = contents.files.get(DEFAULT_KEY)?.bytes?.toString();
+  return {
+    about,
+    inventory,
+    defaultKey,
+    bytes,
+    files: contents.files.size,
+    rows,
+    gaps,
+    warnings: [...warnings, ...lacking],
+  };
 }
 
 export const lackingDatabase = (name: string): string =>

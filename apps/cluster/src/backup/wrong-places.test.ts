@@ -1,7 +1,8 @@
+import { randomUUID } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { beforeEach, expect, test, vi } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { checkTargetFolder } from "../archive/backup-places.ts";
 import { dropPostgresEnvironment } from "../env.ts";
@@ -70,4 +71,19 @@ test("every PG variable is dropped, and no other", () => {
   dropPostgresEnvironment();
   expect(Object.keys(process.env).filter((name) => /^PG|^GPG_TTY$/.test(name))).toEqual(["GPG_TTY"]);
   vi.unstubAllEnvs();
+});
+
+test("nothing is sent to a bucket without a key, by a command or by a schedule of an earlier release", async () => {
+  await writeStoredCluster(at("data"));
+  for (const name of ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"]) vi.stubEnv(name, undefined);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const request = { data: at("data"), file: "s3://bucket/today.backup" };
+  const refusal = /--key-file.*--allow-unencrypted/;
+  await expect(backup(request, ignore, signal)).rejects.toThrow(refusal);
+  await expect(backup({ ...request, scheduled: { id: randomUUID(), keep: 7 } }, ignore, signal)).rejects.toThrow(
+    refusal,
+  );
+  await expect(backup({ ...request, allowUnencrypted: true }, ignore, signal)).rejects.toThrow(
+    "needs AWS_ACCESS_KEY_ID",
+  );
 });

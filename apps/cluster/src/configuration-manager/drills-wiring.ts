@@ -5,6 +5,7 @@ import { drillAction } from "../node-agent/requests/drill-helper.ts";
 import { allowsDrills } from "../runtime/configuration/cluster-file.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { recordProcess } from "../runtime/record-process.ts";
+import { AdministrationError } from "./api/actor.ts";
 import { ClusterView, type ClusterViewParts } from "./overview/summary/cluster-view.ts";
 import type { DrillLeft } from "./storage/drill-record.ts";
 import type { MemoryPart } from "./storage/memory.ts";
@@ -93,7 +94,12 @@ function drillToolsOf(manager: Parts): DrillTools {
     drain: (servers) => regulator.drain(servers),
     endDrain: (servers) => regulator.endDrain(servers),
     addClient: (client, roles) => clients.add(client, roles, actor),
-    revokeClient: (client) => clients.revoke(client),
+    async revokeClient(client) {
+      // The drill has the only copy of the key, so it need not wait for a regulator that it may have killed.
+      await clients.revoke(client).catch((error: unknown) => {
+        if (!(error instanceof AdministrationError && error.code === "unavailable")) throw error;
+      });
+    },
     unblock: async (host) => void (await blocks.unblock({ host }, actor)),
     readObject: async (object) => void (await state.describe(object)),
     renew: (servers) => void rejuvenation.ask(servers, actor, { standIns: false }),

@@ -36,7 +36,7 @@ async function startManager(secret = "the cluster's secret"): Promise<Administra
     feed: new MemoryFeed(),
     adminToken: "t".repeat(43),
     jwks: tokens.jwks,
-    sessions: null,
+    sessions: { revoked: async () => new Set() },
     allowedOrigins: () => [],
     onFault: () => undefined,
   });

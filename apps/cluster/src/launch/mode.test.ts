@@ -29,9 +29,10 @@ describe("development mode", () => {
   test.each([
     ["was created by redoubt up", start(NEW, {}, true)],
     ["listens on the network", { ...NEW, wasDevelopment: true, door: { address: "0.0.0.0", trustedProxies: [] } }],
+    ["an earlier release opened", { ...EARLIER, door: { address: "0.0.0.0", trustedProxies: [] } }],
     ["is behind a proxy", { ...NEW, wasDevelopment: true, door: { address: "127.0.0.1", trustedProxies: ["::1"] } }],
   ])("is refused in a folder that %s", (_, cluster) => {
-    expect(() => start(cluster as ClusterFile, DEV)).toThrow("give redoubt dev a data folder of its own");
+    expect(() => start(cluster as ClusterFile, DEV)).toThrow("development needs a data folder of its own");
   });
 });
 

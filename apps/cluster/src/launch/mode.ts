@@ -9,10 +9,12 @@ const servesOtherMachines = ({ door, host }: ClusterFile): boolean =>
 
 /** Throws UsageError if `redoubt dev` would show error details to real clients, and deploy every edit to them. */
 function refuseDevelopment(cluster: ClusterFile, data: string): void {
-  if (cluster.host === undefined && cluster.development) return;
-  if (cluster.wasDevelopment && !servesOtherMachines(cluster)) return;
+  const { development, wasDevelopment } = cluster;
+  if (development && wasDevelopment) return;
+  // Before data format 18, `redoubt up` set `development` too.
+  if ((development || wasDevelopment) && !servesOtherMachines(cluster)) return;
   throw new UsageError(
-    `--data: ${data} belongs to a cluster of redoubt up, which may have real clients; give redoubt dev a data folder of its own`,
+    `--data: ${data} belongs to a production cluster, which may have real clients; development needs a data folder of its own`,
   );
 }
 

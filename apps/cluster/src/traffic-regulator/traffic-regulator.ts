@@ -47,7 +47,9 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
   const createCore = (): TrafficRegulator => {
     const { masters } = settings;
     const windowMs = idempotencyWindowOf(environment.settings);
-    return createTrafficRegulator(dependencies, { self: environment.server, masters, windowMs, ...versions.forCore });
+    const configurationVersionMin = Number(environment.settings.configurationVersionMin ?? 0);
+    const own = { self: environment.server, masters, windowMs, configurationVersionMin };
+    return createTrafficRegulator(dependencies, { ...own, ...versions.forCore });
   };
   let takeover: Takeover | undefined;
   const peers = new RegulatorPeers({

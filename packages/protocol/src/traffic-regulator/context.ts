@@ -18,6 +18,7 @@ import type {
 export interface Settings {
   readonly self: ServerName;
   readonly managers: readonly ServerName[];
+  readonly configurationVersionMin: number;
   readonly clientDeadlineMs: number;
   /** How long replies are remembered, milliseconds since admission. */
   readonly windowMs: number;

@@ -41,6 +41,7 @@ const settingsOf = (configuration: TrafficRegulatorConfiguration): Settings => (
   self: configuration.self,
   managers: configuration.managers ?? ["configuration-manager-1"],
   windowMs: configuration.windowMs ?? LIMITS.idempotencyWindowMs,
+  configurationVersionMin: configuration.configurationVersionMin ?? 0,
   keysMax: configuration.keysMax ?? LIMITS.idempotencyKeysMax,
   clientDeadlineMs: configuration.clientDeadlineMs ?? CLIENT_DEADLINE_MS,
   pendingRequestsMax: configuration.pendingRequestsMax ?? LIMITS.pendingRequestsMax,

@@ -308,9 +308,7 @@ export type RegulatorRecord =
   /** Number of requests admitted by the version that the manager's command `order` selected. */
   | { readonly kind: "trial"; readonly order: number; readonly admitted: number }
   | { readonly kind: "breaker"; readonly circuit: Circuit }
-  /**
-   * Decisions through `through` are applied. `domains` is the placement then, `heads` each cluster's last final change.
-   */
+  /** Decisions up to `through` are applied. `domains` was the placement, `heads` each cluster's last final change. */
   | {
       readonly kind: "placement";
       readonly through: Slot;
@@ -364,6 +362,8 @@ export interface TrafficRegulatorConfiguration {
   readonly managers?: readonly ServerName[];
   /** Used until the manager sends a configuration, unless the journal holds one. */
   readonly initial?: RegulatorConfigurationMessage;
+  /** No request is admitted under an earlier configuration, such as the one in a restored journal. */
+  readonly configurationVersionMin?: number;
   /** How long a client waits before it gets 504, milliseconds; default 10 000. */
   readonly clientDeadlineMs?: number;
   /** Pending requests before 503; default `LIMITS.pendingRequestsMax`. */

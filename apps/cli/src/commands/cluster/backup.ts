@@ -28,6 +28,8 @@ const KEEP_DEFAULT = 7;
 const BACKUP_TO_READ =
   "the backup: a path, its s3:// URL with an optional ?versionId=ID, or that of a folder for its newest backup";
 const WITHOUT_STORES = "leave out the servers' stores: smaller, but a restored cluster first replays its history";
+const UNENCRYPTED = "upload to a bucket without --key-file, so that whoever can read it has all keys and data";
+const REVOKED = "keep client keys, API tokens and console passwords, although some may have been revoked since";
 const PARTS = ["manager", "auth", "keys"];
 const AFTER_PARTS = "A running cluster recovers within seconds; start a stopped one with redoubt up.";
 
@@ -59,6 +61,8 @@ interface BucketListing {
 
 interface FileOptions extends CommonOptions {
   readonly keyFile?: string;
+  readonly allowUnencrypted?: boolean;
+  readonly allowRevokedCredentials?: boolean;
   readonly allowDegraded?: boolean;
   readonly withoutStores?: boolean;
   readonly portBase?: number;
@@ -74,6 +78,7 @@ interface ScheduleOptions extends CommonOptions {
   readonly keep: number;
   readonly keyFile?: string;
   readonly withoutStores?: boolean;
+  readonly allowUnencrypted?: boolean;
   readonly off?: boolean;
 }
 
@@ -93,10 +98,13 @@ function timeOfDay(text: string): string {
 async function run<Result extends Outcome>(
   command: string,
   file: string,
-  { data, json, keyFile, allowDegraded, withoutStores, portBase, database, postgres, only }: FileOptions,
+  options: FileOptions,
   describe: (result: Result) => string,
 ): Promise<void> {
-  const request = { command, data, file, keyFile, allowsDegraded: allowDegraded, withoutStores, portBase, only };
+  const { data, json, keyFile, withoutStores, portBase, database, postgres, only } = options;
+  const { allowDegraded: allowsDegraded, allowUnencrypted, allowRevokedCredentials } = options;
+  const allowed = { allowsDegraded, allowUnencrypted, allowRevokedCredentials };
+  const request = { command, data, file, keyFile, withoutStores, portBase, only, ...allowed };
   const result = (await launch(request, whenInterrupted(), { database, postgres })) as Result;
   for (const warning of result.warnings) note(`warning: ${warning}`);
   if (json) printJson(result);
@@ -114,6 +122,7 @@ export function registerBackup(program: Command): void {
       .description("back up a running or stopped cluster into one file, which contains its secrets")
       .argument("<file>", "file to create: a path or s3://BUCKET/PATH", pathOrS3Url)
       .option("--key-file <file>", "encrypt the backup with the key in this file", localPath)
+      .option("--allow-unencrypted", UNENCRYPTED)
       .option("--without-stores", WITHOUT_STORES)
       .option(
         "--allow-degraded",
@@ -131,6 +140,7 @@ export function registerBackup(program: Command): void {
       .description("restore a backup into a new or empty data folder")
       .argument("<file>", BACKUP_TO_READ, pathOrS3Version)
       .option("--key-file <file>", "the key of an encrypted backup", localPath)
+      .option("--allow-revoked-credentials", REVOKED)
       .option("--port-base <n>", "first of the cluster's 100 ports (default: as in the backup)", wholeNumber(0))
       .addOption(
         new Option("--only <parts>", `put only these back into an existing cluster: ${PARTS.join(", ")}`)
@@ -146,6 +156,7 @@ export function registerDatabase(parent: Command): void {
   const database = parent.command("database").description("recover the manager's or the login database");
   subcommand(database, "accept", "use an empty or older database that the cluster refuses, and give up what it lacks")
     .addArgument(new Argument("<name>", "the database").choices(["manager", "auth"]))
+    .option("--allow-revoked-credentials", REVOKED)
     .action((name: string, options: FileOptions) =>
       run("accept", "", { ...options, only: [name] }, () => `accepted the database ${name}\n${AFTER_PARTS}`),
     );
@@ -179,6 +190,7 @@ function registerSchedule(backup: Command): void {
     )
     .option("--keep <n>", "number of backups to keep", wholeNumber(1, 1_000), KEEP_DEFAULT)
     .option("--key-file <file>", "encrypt the backups with the key in this file", localPath)
+    .option("--allow-unencrypted", UNENCRYPTED)
     .option("--without-stores", WITHOUT_STORES)
     .addOption(
       new Option("--off", "stop scheduled backups; existing files stay").conflicts([
@@ -187,6 +199,7 @@ function registerSchedule(backup: Command): void {
         "folder",
         "keyFile",
         "withoutStores",
+        "allowUnencrypted",
       ]),
     )
     .action(async (options: ScheduleOptions) => {
@@ -217,7 +230,15 @@ async function listBucket(
       print(`${uploadedAt}  ${megabytes(bytes).padStart(11)}  ${state.padEnd(11)}  ${shellWord(file)}`);
 }
 
-function scheduleOf({ every, at, folder, keep, keyFile, withoutStores }: ScheduleOptions): NewSchedule {
+function scheduleOf({
+  every,
+  at,
+  folder,
+  keep,
+  keyFile,
+  withoutStores,
+  allowUnencrypted,
+}: ScheduleOptions): NewSchedule {
   if (folder === undefined || (every === undefined && at === undefined))
     throw new CommandFailure("expected --folder with --every or --at, or else --off", 2);
   if (every !== undefined && every < 60_000) throw new CommandFailure("--every: expected at least 1m", 2);
@@ -229,6 +250,7 @@ function scheduleOf({ every, at, folder, keep, keyFile, withoutStores }: Schedul
     dailyAt: at ?? null,
     keyFile: keyFile ?? null,
     ...(withoutStores && { withoutStores }),
+    ...(allowUnencrypted && { allowUnencrypted }),
   };
   return isUrl(folder) ? { ...schedule, folder: folder.replace(/\/$/, ""), s3: readLastingS3Access() } : schedule;
 }

@@ -13,6 +13,7 @@ import * as operations from "../../archive/host-operations.ts";
 import { PIECE_BYTES } from "../../runtime/calls/file-operations.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { readInventory } from "../inventory.ts";
+import { Revocation } from "../credentials.ts";
 import { restoreBackup } from "../restore.ts";
 import { RestoredDatabases } from "../restored-databases.ts";
 import { SourceDatabases } from "../source-databases.ts";
@@ -157,7 +158,10 @@ test("a cluster on one machine keeps its nodes and secrets, and also gets a new 
   const names = ["nodes/node-3/state-replica-3/journal/0000000003.segment", "ca/membership-key.pem"];
   expect([...names, "ca/key.pem"].map(isSame)).toEqual([true, true, false]);
   const memory = { ...JSON.parse(readFileSync(join(data, MEMORY), "utf8")), restores: [expect.any(Number)] };
-  expect(JSON.parse(readFileSync(join(restored, MEMORY), "utf8"))).toEqual(memory);
+  expect(JSON.parse(readFileSync(join(restored, MEMORY), "utf8"))).toEqual({
+    ...memory,
+    configurationVersion: readClusterFile(restored)?.configurationVersionMin,
+  });
 });
 
 test("a backup is refused if the only masters' databases that answer are still being filled", async () => {
@@ -183,7 +187,13 @@ test("equal databases of masters are saved once, and restored for each", async (
   const described = await source.describe();
   expect([Object.keys(described.databases), described.copies]).toEqual([["master-1"], { "master-2": "master-1" }]);
   const about = { kind: "redoubt-backup", format: 1, cluster: "", moment: "", ...described } as const;
-  const restored = new RestoredDatabases(scratch.path, about, targets, () => undefined);
+  const restored = new RestoredDatabases(
+    scratch.path,
+    about,
+    targets,
+    new Revocation(false, undefined),
+    () => undefined,
+  );
   let bytes = 0;
   for await (const entry of source.contents(silently().progress)) {
     const [, name = "", table = ""] = entry.name.split("/");
@@ -202,7 +212,13 @@ test("embedded databases with the same rows are restored beside an external one,
   const databases = { "master-1": { schema: "master" as const, migrations } };
   const copies = { "master-2": "master-1", "master-3": "master-1" };
   const about = { kind: "redoubt-backup", format: 1, cluster: "", moment: "", databases, copies } as const;
-  const restored = new RestoredDatabases(scratch.path, about, { "master-1": postgres.url("third") }, () => undefined);
+  const restored = new RestoredDatabases(
+    scratch.path,
+    about,
+    { "master-1": postgres.url("third") },
+    new Revocation(false, undefined),
+    () => undefined,
+  );
   const rows = [JSON.stringify("(component,server,1,1)")];
   await restored.add("master-1", "PrimaryLease", rows);
   await restored.finish();

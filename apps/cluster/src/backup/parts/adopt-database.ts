@@ -21,12 +21,14 @@ import {
   type StampedDatabase,
   writeDatabaseRecord,
 } from "../../runtime/identity/database-record.ts";
+import { Revocation, readDefaultKey } from "../credentials.ts";
 import { keepers } from "../one-moment.ts";
 
 export interface Target {
   readonly data: string;
   readonly cluster: ClusterFile;
   readonly name: StampedDatabase;
+  readonly allowRevokedCredentials?: boolean | undefined;
 }
 
 export async function withStamps<Result>(url: string, work: (store: StampStore) => Promise<Result>): Promise<Result> {
@@ -73,20 +75,22 @@ export function reserveStamp({ data, cluster, name }: Target): Stamp {
   return { cluster: cluster.name, database: name, ...stamp };
 }
 
-/** Adds what this host has recorded, and stamps the database last. Returns warnings. */
+/** Adds what this host has recorded, revokes the credentials that it has not, and stamps the database last. Returns warnings. */
 export async function adoptDatabase(target: Target, url: string, stamp: Stamp): Promise<string[]> {
   const { data, name } = target;
   const layout = dataLayout(data);
   await migrateDeploy(url, migrationsDirectory(name));
+  const revocation = new Revocation(target.allowRevokedCredentials === true, readDefaultKey(data));
   if (name === "auth") {
+    await revocation.inDatabase(name, url);
     await withStamps(url, (store) => store.replace(stamp));
-    return [
-      "later changes to console users are undone, so passwords and sessions that were revoked since are valid again: check redoubt user list, and run redoubt secret rotate access",
-    ];
+    return ["later changes to console users are undone: check redoubt user list", ...revocation.finish(data)];
   }
   const { essentials } = readDatabaseRecord(data, name) ?? {};
   const memory = sharedMemoryOf(target);
   await withStamps(url, (store) => store.catchUp(essentials ?? {}));
+  if (!essentials?.Client) await revocation.inDatabase(name, url, ["keys"]);
+  if (!essentials?.ApiToken) await revocation.inDatabase(name, url, ["tokens"]);
   if (memory !== undefined) {
     const lease = new LeaseStore(url);
     const sealed = new StateSeal(readMembershipKey(layout.authority)).seal("memory", memory);
@@ -101,7 +105,7 @@ export async function adoptDatabase(target: Target, url: string, stamp: Stamp): 
     essentials === undefined
       ? "this host has no record of the database: check the clients, the degrees, the application's version and the retention policy"
       : "later changes to rules and other settings are undone; clients, subscriptions, degrees and the application's version are current",
-    ...(essentials?.ApiToken ? [] : ["API tokens that were revoked since are valid again: check redoubt token list"]),
+    ...revocation.finish(data),
     ...(hasHead ? [`later audit entries are lost; the signed head of the former log is now ${head}`] : []),
   ];
 }

@@ -54,11 +54,12 @@ async function openBackup(file: string, reading: Reading): Promise<Backup> {
 
 /** Everything is checked before anything is changed. */
 export async function restoreParts(
-  { file, data, cluster }: { readonly file: string; readonly data: string; readonly cluster: ClusterFile },
+  { file, ...place }: { readonly file: string } & Omit<Target, "name">,
   parts: readonly Part[],
   reading: Reading,
 ): Promise<{ moment: string; warnings: string[] }> {
-  const targets = parts.flatMap((name) => (name === "keys" ? [] : { data, cluster, name }));
+  const { data, cluster } = place;
+  const targets = parts.flatMap((name) => (name === "keys" ? [] : { ...place, name }));
   for (const target of targets) await checkTarget(target);
   const backup = await openBackup(file, reading);
   const { about } = backup;
@@ -66,8 +67,6 @@ export async function restoreParts(
     throw new RefusedError(`${file} is a backup of the cluster ${about.cluster}, not of ${cluster.name}`);
   const absent = targets.find(({ name }) => !(name in about.databases));
   if (absent) throw new RefusedError(`${file} was taken without the database ${absent.name}; use an earlier backup`);
-  if (parts.includes("auth"))
-    reading.progress.print(`warning: console logins that were revoked after ${about.moment} will be valid again`);
   const warnings: string[] = [];
   if (parts.includes("keys")) {
     reading.progress.step("restoring the keys", backup.bytes);

@@ -6,7 +6,8 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey, jwtVerify } from "jose";
 import { z } from "zod";
-import { type Actor, API_TOKEN_PREFIX, roles } from "./actor.ts";
+import { withTimeout } from "../../runtime/async/promises.ts";
+import { type Actor, AdministrationError, API_TOKEN_PREFIX, roles } from "./actor.ts";
 import type { SessionDirectory } from "./feed.ts";
 
 /** Public keys that verify session tokens. Refetched for an unknown key ID, at most every few seconds. */
@@ -48,6 +49,7 @@ export type Authenticate = (authorization: string | undefined) => Promise<Sessio
 const adminTokenLengthMin = 32;
 const authorizationLengthMax = 8192;
 const refetchIntervalMs = 5_000;
+const sessionCheckTimeoutMs = 5_000;
 const clockToleranceSeconds = 5;
 
 const payloadSchema = z.object({
@@ -86,18 +88,30 @@ export function createAuthentication(options: AuthenticationOptions): Authentica
   };
 }
 
-/** A session token carries its role for five minutes, so each call also checks the session, unless the login database is down. */
-export function withSessionCheck(authenticate: Authenticate, sessions: SessionDirectory | null): Authenticate {
+/** Rejects if the login database does not answer in time. */
+async function revokedAmong(sessions: SessionDirectory, ids: readonly string[]): Promise<ReadonlySet<string>> {
+  const revoked = await withTimeout(sessions.revoked(ids), sessionCheckTimeoutMs, undefined).catch(() => undefined);
+  if (revoked === undefined) throw loginsUnavailable();
+  return revoked;
+}
+
+const loginsUnavailable = (): AdministrationError =>
+  new AdministrationError(
+    "unavailable",
+    "The login database does not answer, so your session cannot be checked. Try again in a moment, or use the command line.",
+  );
+
+/** A session token carries its role for five minutes, so each call also checks the session. Rejects if it cannot. */
+export function withSessionCheck(authenticate: Authenticate, sessions: SessionDirectory): Authenticate {
   return async (authorization) => {
     const session = await authenticate(authorization);
-    if (!sessions || session?.actor.via !== "console" || session.sessionId === null) return session;
-    const revoked = await sessions.revoked([session.sessionId]).catch(() => undefined);
-    return revoked?.has(session.sessionId) ? null : session;
+    if (session?.actor.via !== "console" || session.sessionId === null) return session;
+    return (await revokedAmong(sessions, [session.sessionId])).has(session.sessionId) ? null : session;
   };
 }
 
-/** Adds API tokens to the revocation check of live sockets: a socket closes when its token expires or is revoked. */
-export function withApiTokens(sessions: SessionDirectory | null, apiTokens: ApiTokenDirectory): SessionDirectory {
+/** The check of live sockets. A socket closes when its token expires or is revoked, or its session cannot be checked. */
+export function withApiTokens(sessions: SessionDirectory, apiTokens: ApiTokenDirectory): SessionDirectory {
   const prefix = `${API_TOKEN_PREFIX}:`;
   return {
     async revoked(ids) {
@@ -105,9 +119,9 @@ export function withApiTokens(sessions: SessionDirectory | null, apiTokens: ApiT
       const active = ofTokens.length === 0 ? new Set<string>() : await apiTokens.activeActors();
       const ended = ofTokens.filter((id) => !active.has(id.slice(prefix.length)));
       const ofConsole = ids.filter((id) => !id.startsWith(prefix));
-      // Reported first, so that an outage of the log-in database cannot keep a revoked token connected.
-      if (ended.length > 0 || ofConsole.length === 0 || sessions === null) return new Set(ended);
-      return sessions.revoked(ofConsole);
+      // Reported first, so that a slow login database cannot keep a revoked token connected.
+      if (ended.length > 0 || ofConsole.length === 0) return new Set(ended);
+      return revokedAmong(sessions, ofConsole).catch(() => new Set(ofConsole));
     },
   };
 }
@@ -145,7 +159,7 @@ function cachedKeys(provider: JwksProvider): KeyLookup {
         if (!unknownKey || performance.now() - fetchedAtMs < refetchIntervalMs) throw error;
       }
     }
-    current = createLocalJWKSet(await provider.keys());
+    current = createLocalJWKSet(await provider.keys().catch(() => Promise.reject(loginsUnavailable())));
     fetchedAtMs = performance.now();
     return current(header, token);
   };

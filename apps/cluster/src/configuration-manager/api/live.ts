@@ -12,6 +12,7 @@ import type { Server as HttpServer } from "node:http";
 import { type FeedEvent, type FeedServerToClient, feedHandshakeSchema } from "@redoubt/shared";
 import { Server, type Socket } from "socket.io";
 import { inStep } from "../../runtime/in-step.ts";
+import { AdministrationError } from "./actor.ts";
 import type { Authenticate, Session } from "./authentication.ts";
 import type { EventFeed, SessionDirectory } from "./feed.ts";
 import { maySeeEvent } from "./permissions.ts";
@@ -21,7 +22,7 @@ export interface LiveOptions {
   authenticate: Authenticate;
   feed: EventFeed;
   pseudonyms?: Translation | undefined;
-  sessions: SessionDirectory | null;
+  sessions: SessionDirectory;
   /** Origins of the console's pages; a browser on any other page is refused. */
   allowedOrigins: () => readonly string[];
   /** Resolves, in a few seconds at most, with whether the feed can be served. */
@@ -59,7 +60,7 @@ export function attachLive(http: HttpServer, options: LiveOptions): { close(): P
     admit(socket, io.of("/").sockets.size, options).then(
       (refusal) => next(refusal === null ? undefined : new Error(refusal)),
       (error: unknown) => {
-        options.onFault(error);
+        if (!(error instanceof AdministrationError)) options.onFault(error);
         next(new Error("unavailable"));
       },
     );
@@ -68,10 +69,10 @@ export function attachLive(http: HttpServer, options: LiveOptions): { close(): P
     admitted(socket);
     serve(socket, options);
   });
-  const endWatch = options.sessions === null ? null : watchRevocations(io, options.sessions, options.onFault);
+  const endWatch = watchRevocations(io, options.sessions, options.onFault);
   return {
     async close() {
-      endWatch?.();
+      endWatch();
       await io.close();
     },
   };

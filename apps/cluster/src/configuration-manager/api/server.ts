@@ -48,8 +48,7 @@ export interface AdministrationServerOptions {
   adminToken: string;
   otherAdminTokens?: () => readonly string[];
   jwks: JwksProvider;
-  /** Null if revocation cannot be checked (login database down). Tokens still expire within five minutes. */
-  sessions: SessionDirectory | null;
+  sessions: SessionDirectory;
   allowedOrigins: () => readonly string[];
   /** Resolves when the stored settings are loaded; until then only {@link ALWAYS_SHOWN} is served. Default: at once. */
   opened?: Promise<void>;

@@ -70,6 +70,7 @@ export function settingsOf({ server, component }: PlacedServer, cluster: Cluster
       ...common,
       strictPaper: String(cluster.strictPaper),
       ...(cluster.settings.idempotencyWindowMs && { idempotencyWindowMs: cluster.settings.idempotencyWindowMs }),
+      ...(cluster.configurationVersionMin && { configurationVersionMin: String(cluster.configurationVersionMin) }),
       ...listenerSettings(cluster.door),
       ...(cluster.door?.userIssuers && { userIssuers: JSON.stringify(cluster.door.userIssuers) }),
       clientApiPort: String(ports.clientApi),

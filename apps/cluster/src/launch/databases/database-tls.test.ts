@@ -102,6 +102,18 @@ test.for<[string, string | RegExp]>([
   ["by_password?channel_binding=prefer", "tls"],
   ["by_password?channel_binding=require", UNBOUND],
   ["by_trust?channel_binding=require", UNBOUND],
+  ["postgres?require_auth=scram-sha-256", "tls"],
+  ["postgres?require_auth=!password,!none&channel_binding=require", "tls"],
+  ["postgres?require_auth=md5", /the server's method is scram-sha-256/],
+  ["postgres?require_auth=scram", /require_auth must list/],
+  ["by_password?require_auth=password,md5", "tls"],
+  ["by_password?require_auth=scram-sha-256&sslmode=require", /the server's method is password/],
+  ["by_password?require_auth=!password", /the server's method is password/],
+  ["by_trust?require_auth=none", "tls"],
+  ["by_trust?require_auth=scram-sha-256", /the server's method is none/],
+  ["by_certificate?sslcert=FILES/client.crt&sslkey=FILES/client.key&sslcertmode=disable", /client certificate/],
+  ["postgres?sslmode=require&ssl_min_protocol_version=TLSv1.3", "tls"],
+  ["postgres?sslmode=require&ssl_min_protocol_version=TLSv1.3&ssl_max_protocol_version=TLSv1.2", /cannot connect/],
 ])("%s: %s", async ([target, expected], { skip }) => {
   if (!secure) return skip(MISSING);
   expect(await outcome(secure.url(target.replaceAll("FILES", folder)))).toMatch(expected);

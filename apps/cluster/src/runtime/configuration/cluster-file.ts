@@ -64,6 +64,8 @@ export const clusterFileSchema = z.object({
   /** The HTTPS port for remote administration; closed if absent. */
   remote: remoteSchema.optional(),
   application: z.string(),
+  /** Set by a restore. The regulators' journals hold earlier configurations, with client keys that it has revoked. */
+  configurationVersionMin: z.number().optional(),
   /** Milliseconds since 1970. */
   createdAt: z.number(),
   startedAt: z.number(),

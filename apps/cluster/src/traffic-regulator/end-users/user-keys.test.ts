@@ -6,7 +6,14 @@ import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { waitUntil } from "../../adapters/testing/wait.ts";
 import { Site } from "./gate.test-support.ts";
-import { codeSigner, deriveUserKeys, followUserKeys, parseUserKeys, rotatedUserKeys } from "./user-keys.ts";
+import {
+  codeSigner,
+  deriveUserKeys,
+  followUserKeys,
+  parseUserKeys,
+  rotatedUserKeys,
+  withNewTokenSecret,
+} from "./user-keys.ts";
 
 const ANN = { name: "ann", password: "correct horse" };
 const [FIRST, SECOND, THIRD] = ["a", "b", "c"].map((letter) => letter.repeat(43)) as [string, string, string];
@@ -82,3 +89,15 @@ test("a running regulator ignores a file that is older, foreign, damaged or miss
     expect([(await site.as(token)).status, (await site.as(body.token)).status]).toEqual([401, 200]);
   }
 });
+
+test.each([FIRST, once.after])(
+  "a restore replaces only the keys of tokens and codes, until the next rotation",
+  (text) => {
+    const restored = withNewTokenSecret(text, THIRD);
+    const { tokens, codes } = deriveUserKeys(THIRD);
+    expect(parseUserKeys(restored)).toEqual({ ...parseUserKeys(text), tokens, codes });
+    const { meanwhile, after } = rotatedUserKeys(restored, "d".repeat(43));
+    expect(parseUserKeys(meanwhile).tokens).toEqual(tokens);
+    expect(parseUserKeys(after).tokens).toEqual(deriveUserKeys("d".repeat(43)).tokens);
+  },
+);

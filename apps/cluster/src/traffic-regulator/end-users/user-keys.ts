@@ -30,6 +30,8 @@ export interface UserKeys {
 const hexKey = z.string().regex(/^[0-9a-f]{64}$/);
 const rotatedSchema = z.object({
   secret: z.string().min(SECRET_LENGTH_MIN),
+  /** After a restore, the keys of tokens and codes are derived from this instead, until the next rotation. */
+  tokenSecret: z.string().min(SECRET_LENGTH_MIN).optional(),
   generation: z.int().nonnegative(),
   otherPasswords: z.record(z.string(), hexKey),
   salts: hexKey,
@@ -60,8 +62,11 @@ export function parseUserKeys(text: string): UserKeys {
   if (text.trim().length < SECRET_LENGTH_MIN) throw new Error("the user key is too short");
   if (!rotated) return deriveUserKeys(text.trim());
   const bytes = (hex: string): Buffer => Buffer.from(hex, "hex");
+  const { tokens, codes } = deriveUserKeys(rotated.tokenSecret ?? rotated.secret);
   return {
     ...deriveUserKeys(rotated.secret),
+    tokens,
+    codes,
     generation: rotated.generation,
     otherPasswords: new Map(Object.entries(rotated.otherPasswords).map(([id, key]) => [id, bytes(key)])),
     salts: bytes(rotated.salts),
@@ -76,22 +81,28 @@ export function parseUserKeys(text: string): UserKeys {
  */
 export function rotatedUserKeys(text: string, secret: string): { meanwhile: string; after: string } {
   const keys = parseUserKeys(text);
-  const write = (inUse: string, generation: number, other: UserKeys): string => {
-    const otherPasswords = [...keys.otherPasswords, [other.id, other.passwords] as const];
-    return JSON.stringify({
-      secret: inUse,
-      generation,
-      otherPasswords: Object.fromEntries(otherPasswords.map(([id, key]) => [id, key.toString("hex")])),
-      salts: keys.salts.toString("hex"),
-      digests: keys.digests.toString("hex"),
-      fingerprints: keys.fingerprints.toString("hex"),
-    });
-  };
-  const old = rotatedOf(text)?.secret ?? text.trim();
+  const old = storedOf(text);
+  const withPasswordsOf = ({ id, passwords }: UserKeys) => ({ ...old.otherPasswords, [id]: passwords.toString("hex") });
+  const next = { secret, tokenSecret: undefined, generation: keys.generation + 1 };
   return {
-    meanwhile: write(old, keys.generation, deriveUserKeys(secret)),
-    after: write(secret, keys.generation + 1, keys),
+    meanwhile: JSON.stringify({ ...old, otherPasswords: withPasswordsOf(deriveUserKeys(secret)) }),
+    after: JSON.stringify({ ...old, ...next, otherPasswords: withPasswordsOf(keys) }),
   };
+}
+
+/** The file's content with which all tokens and codes are invalid. Verifiers, and so the IDs of retries, stay the same. */
+export const withNewTokenSecret = (text: string, tokenSecret: string): string =>
+  JSON.stringify({ ...storedOf(text), tokenSecret });
+
+/** The JSON form of either content. Its first entry must be the secret. */
+function storedOf(text: string): z.infer<typeof rotatedSchema> {
+  const { salts, digests, fingerprints } = parseUserKeys(text);
+  const constant = {
+    salts: salts.toString("hex"),
+    digests: digests.toString("hex"),
+    fingerprints: fingerprints.toString("hex"),
+  };
+  return rotatedOf(text) ?? { secret: text.trim(), generation: 0, otherPasswords: {}, ...constant };
 }
 
 /** Throws when the file is missing or damaged. A new secret would invalidate every password, so none is made here. */

@@ -139,7 +139,9 @@ export function replyResponse(
 }
 
 export const isAdmitting = (regulator: LifecycleContext): boolean =>
-  isPrimary(regulator) && regulator.lifecycle.genesis.done;
+  isPrimary(regulator) &&
+  regulator.lifecycle.genesis.done &&
+  (regulator.wanted?.version ?? 0) >= regulator.settings.configurationVersionMin;
 
 /** Marks the batch and its predecessors as final: nothing is released or verified before its ancestors. */
 export function settleChange(regulator: LifecycleContext, request: PendingRequest | undefined, digest: Digest): void {

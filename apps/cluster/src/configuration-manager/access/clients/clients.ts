@@ -19,7 +19,7 @@ import type { ClientAccount } from "./types.ts";
 /** The longest delay that a Node.js timer supports. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
 
-const newKey = (): string => `rk_${randomBytes(32).toString("base64url")}`;
+export const newClientKey = (): string => `rk_${randomBytes(32).toString("base64url")}`;
 export const hashOfKey = (key: string): Digest => createHash("sha256").update(key).digest("hex") as Digest;
 
 /** Rotated keys that stay valid for a grace period, so that clients need not all switch at once. */
@@ -89,7 +89,7 @@ export class Clients {
 
   /** The key is returned only here. */
   async add(name: string, roles: readonly string[], actor: Actor): Promise<{ client: string; key: string }> {
-    const key = newKey();
+    const key = newClientKey();
     const row = { id: name, name, keyHash: hashOfKey(key), roles, createdBy: actor.name, createdAt: new Date() };
     const added = await this.#database.answering((store) => store.clients.add(row));
     if (!added.ok)
@@ -111,7 +111,7 @@ export class Clients {
     keepMs: number,
     actor: Actor,
   ): Promise<{ client: string; key: string; endedGraceUntil?: string }> {
-    const key = newKey();
+    const key = newClientKey();
     const now = Date.now();
     const before = await this.#database.answering((store) => store.clients.changeKey(name, hashOfKey(key)));
     if (before === undefined)
@@ -138,18 +138,26 @@ export class Clients {
     return { client: name, key, ...(endedGraceUntil !== null && { endedGraceUntil }) };
   }
 
+  /** Rejects unless the regulator has confirmed that the key is refused. */
   async revoke(name: string): Promise<void> {
     const revoked = await this.#database.answering((store) => store.clients.revoke(name, new Date()));
     if (!revoked) throw new AdministrationError("not-found", `There is no active client named ${name}.`, "client");
-    await this.#change();
+    if (await this.#change()) return;
+    throw new AdministrationError(
+      "unavailable",
+      `The revocation of ${name} is saved, but the traffic regulator does not answer. It may accept the key until the manager reaches it; check redoubt status.`,
+    );
   }
 
-  /** Resolves when the regulator has applied the change, so that it is in effect before the caller is answered. */
-  async #change(): Promise<void> {
+  /** Resolves with whether the regulator has applied the change, so that it is in effect before the caller is answered. */
+  async #change(): Promise<boolean> {
     const clients = await this.#database.answering((store) => store.clients.list());
     this.#configureRegulator(clients.filter(({ revokedAt }) => revokedAt === null));
     // Messages on a link are ordered, so the reply to this query shows that the configuration has arrived.
-    await this.#regulator.readLog("L3", 0).catch(() => undefined);
+    return this.#regulator.readLog("L3", 0).then(
+      () => true,
+      () => false,
+    );
   }
 
   /** @param clients the authorized clients */

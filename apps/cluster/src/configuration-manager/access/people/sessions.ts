@@ -1,7 +1,6 @@
 /**
  * The manager's view of console sessions: the public keys that verify their tokens, and which sessions are revoked.
- * Both are read from the login database. Losing that database stops only logins; until it is back, tokens simply
- * expire.
+ * Both are read from the login database. While that is down, no session can be checked, and so none is accepted.
  */
 import {
   type AuthClient,
@@ -47,9 +46,8 @@ export class ConsoleSessions implements JwksProvider, SessionDirectory {
   }
 
   async revoked(sessionIds: readonly string[]): Promise<ReadonlySet<string>> {
-    if (!(await this.#database.isCurrent())) return new Set(sessionIds);
-    const reader = this.#reader();
-    if (!reader) return new Set();
+    const reader = (await this.#database.isCurrent()) && this.#reader();
+    if (!reader) return new Set(sessionIds);
     const now = new Date();
     const found = await Promise.all(sessionIds.map((id) => reader.findSessionById(id, now)));
     return new Set(sessionIds.filter((_id, index) => found[index] === null));

@@ -25,7 +25,7 @@ async function serve(tokens: ApiTokens): Promise<AdministrationServer> {
     feed: new MemoryFeed(),
     adminToken,
     jwks: (await tokenMaker()).jwks,
-    sessions: null,
+    sessions: { revoked: async () => new Set() },
     allowedOrigins: () => [],
     onFault: () => undefined,
   });

@@ -14,6 +14,7 @@ export interface FileRequest {
 }
 
 export interface BackupProcessRequest extends FileRequest {
+  readonly allowUnencrypted?: boolean | undefined;
   readonly scheduled?: { readonly id: string; readonly keep: number; readonly yieldMs: number };
   readonly requested?: { readonly id: string; readonly by: NonNullable<RunRecord["requestedBy"]> };
 }

@@ -163,6 +163,12 @@ test.each([
   expect(started).toHaveLength(2);
 });
 
+test("a schedule into a bucket is refused without a key", async () => {
+  const refused = backups.setSchedule({ ...schedule, folder: "s3://bucket/redoubt", keyFile: null }, admin);
+  await expect(refused).rejects.toThrow(/--key-file.*--allow-unencrypted/);
+  expect(backups.show().schedule).toBeNull();
+});
+
 test("a clock that is set back does not suspend the schedule", async () => {
   await backups.setSchedule(schedule, admin);
   await pollAt(0);

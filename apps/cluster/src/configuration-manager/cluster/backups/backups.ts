@@ -341,7 +341,7 @@ export class Backups {
   #launch(by?: RunRecord["requestedBy"]): void {
     const { data, cluster, runProcess = runBackupProcess } = this.#parts;
     const { schedule } = this.#state;
-    const { keep = 0, keyFile = null, withoutStores } = schedule ?? {};
+    const { keep = 0, keyFile = null, withoutStores, allowUnencrypted } = schedule ?? {};
     const startedAt = new Date(this.#parts.jobs.clock.now()).toISOString();
     const name = `${cluster.name}-${startedAt.replace(/[-:]|\.\d+/g, "")}.backup`;
     const file = isUrl(this.#folder) ? `${this.#folder}/${name}` : join(this.#folder, name);
@@ -354,7 +354,8 @@ export class Backups {
     const origin = by
       ? { requested: { id, by } }
       : { scheduled: { id, keep, yieldMs: schedule ? yieldMsOf(schedule) : 0 } };
-    void runProcess({ data, file, keyFile: keyFile ?? undefined, withoutStores, ...origin }).then((exit) => {
+    const request = { data, file, keyFile: keyFile ?? undefined, withoutStores, allowUnencrypted, ...origin };
+    void runProcess(request).then((exit) => {
       started.exit = exit;
     });
   }
