@@ -16,9 +16,8 @@ describe("a manager that crashes during a request", () => {
   const answer = (request: IncomingMessage, response: ServerResponse): void => {
     methods.push(request.method);
     keys.push(request.headers["idempotency-key"]);
-    const reply = { result: { data: { json: [] } } };
     if (methods.length === 1) request.socket.destroy();
-    else response.end(JSON.stringify(request.method === "GET" ? [reply] : reply));
+    else response.end(JSON.stringify([{ result: { data: { json: [] } } }]));
   };
 
   beforeEach(async () => {

@@ -5,7 +5,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { shellWord } from "@redoubt/shared";
-import { createTRPCClient, httpBatchLink, httpLink, splitLink, TRPCClientError } from "@trpc/client";
+import { createTRPCClient, httpBatchLink, splitLink, TRPCClientError } from "@trpc/client";
 import superjson from "superjson";
 import { databaseRefusal, findCluster, isRunning } from "./data-folder.ts";
 import { CommandFailure } from "./failure.ts";
@@ -34,7 +34,7 @@ function connect({ send }: Access): Administration {
   const link = splitLink<AdministrationRouter>({
     condition: ({ type }) => type === "mutation",
     // The retries of `send` repeat the key, so the manager makes the change once.
-    true: httpLink({ ...options, headers: () => ({ "idempotency-key": randomUUID() }) }),
+    true: httpBatchLink({ ...options, maxItems: 1, headers: () => ({ "idempotency-key": randomUUID() }) }),
     false: httpBatchLink(options),
   });
   return createTRPCClient<AdministrationRouter>({ links: [link] });
