@@ -78,7 +78,7 @@ const kept = check("an older version's writes keep an optional field, and one of
 check("a query without a limit fails instead of leaving rows out", [kept], async () => {
   const items = Array.from({ length: 499 }, (_, at) => item(`free-${at}`, 0));
   for (const part of [items.slice(0, 250), items.slice(250)]) await run("put", { items: part });
-  expect(await call("all", {})).toMatchObject({ status: 422, text: expect.stringContaining("more than 500 item") });
+  expect(await call("all", {})).toMatchObject({ status: 422, text: expect.stringContaining("more than 500 results") });
 });
 
 check("an invariant is not deployed over a wrong counter", [kept], async () => {

@@ -43,6 +43,9 @@ test.each([
   ["the request touches 3000 objects and index pages; at most 2048 expected", "more than 2048 objects and index pages"],
   ["user/{page[].author} names more than 512 objects", "name more than 512 objects"],
   ["a query filters by more than 500 values", "more than 500 values"],
+  ["a count within bounds covers more than 10000 sale objects", "cover more than 10000 rows"],
+  ["a query without a limit matches more than 500 item objects", "more than 500 results"],
+  ["tags of row has more than 500 different values", "more than 500 results"],
   ["the objects that the request reads have more than 3145728 bytes", "read more than 3145728 bytes"],
   ["the password of ada is 1234", "more data than one request may"],
 ])("%s", (report, sentence) => {

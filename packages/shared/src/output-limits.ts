@@ -117,6 +117,8 @@ const SENTENCES: readonly (readonly [report: RegExp, sentence: string])[] = [
   ],
   [/request reads have/, `The request would read more than ${LIMITS.scopeBytesMax} bytes`],
   [/query filters/, `A query would filter by more than ${LIMITS.queryRowsMax} values`],
+  [/count within bounds/, `A count within bounds would cover more than ${LIMITS.queryOffsetMax} rows`],
+  [/without a limit|different values/, `A query without a limit would have more than ${LIMITS.queryRowsMax} results`],
   [/names more than|\d reads/, `The request would name more than ${LIMITS.objectsPerRequestMax} objects`],
   [/\d objects/, `The request would read or write more than ${LIMITS.versionsPerChangeMax} objects and index pages`],
 ];

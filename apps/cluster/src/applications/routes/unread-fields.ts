@@ -52,7 +52,8 @@ export class InputFields {
     if (!this.#range) return undefined;
     if ([...names].every((name) => name === "" || name.startsWith("_") || this.#names.has(name))) return undefined;
     const known = this.#names.size > 0 ? `only the fields ${[...this.#names].join(", ")}` : "no fields";
-    return { field: "", expected: `${known} for this change of many objects`, got: `another name in the ${place}` };
+    const field = place === "body" ? "" : `(${place})`;
+    return { field, expected: `${known} for this change of many objects`, got: "another name" };
   }
 
   /** A body that is read may have other fields, as `z.object` allows, unless one of them could be a misspelt filter. */
