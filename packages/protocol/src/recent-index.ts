@@ -33,6 +33,10 @@ export class RecentIndex {
     return this.#next++;
   }
 
+  numberAt(position: number): number {
+    return this.#numbers[position & (this.#numbers.length - 1)] as number;
+  }
+
   forgetOldest(): void {
     if (this.size > 0) this.#first++;
   }

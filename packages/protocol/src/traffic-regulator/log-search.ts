@@ -1,8 +1,10 @@
 /** Searches a request log for the console. The entries have neither inputs nor replies, so a page has room for all. */
 import { type LogFilter, matchesLogFilter, type ReadLogMessage } from "@redoubt/shared";
 import { statusOf } from "./lifecycle/index.ts";
+import { isHiddenAsInternal } from "./logs/index.ts";
 import type { RegulatorState } from "./state.ts";
 
+type Logged = { readonly requestId?: string; readonly clientId: string; readonly operation: string };
 type Entry = Readonly<Record<string, unknown>>;
 
 /** Newest first (L3: oldest first). */
@@ -13,9 +15,10 @@ export function searchLog(
   limit: number,
 ): Entry[] {
   const { logs, step } = regulator;
-  const isWanted = (entry: { clientId: string; operation: string }, at: number, status: number | null, ms = 0) =>
+  const isWanted = (entry: Logged, at: number, status: number | null, ms = 0) =>
     (clientId === undefined || entry.clientId === clientId) &&
-    matchesLogFilter(filter, { operation: entry.operation, at, status, durationMs: ms });
+    !isHiddenAsInternal({ ...filter, clientId }, entry.operation) &&
+    matchesLogFilter(filter, { ...entry, at, status, durationMs: ms });
   if (log === "L2") return logs.newestVerified(limit, { ...filter, clientId }).map(({ bodyText: _, ...rest }) => rest);
   if (log === "L3") {
     const pending = [...logs.allPending()].filter(({ record, withheldAs }) =>
@@ -28,7 +31,10 @@ export function searchLog(
     }));
   }
   const found: Entry[] = [];
-  const entries = [...logs.allOfL1(), ...logs.exportInvalid().entries].sort((one, other) => other.at - one.at);
+  const turnedAway = filter.turnedAway ? regulator.admission.turnedAway.all : [];
+  const entries = [...logs.allOfL1(), ...logs.exportInvalid().entries, ...turnedAway].sort(
+    (one, other) => other.at - one.at,
+  );
   for (const entry of entries) {
     if (found.length === limit) break;
     if (entry.kind === "unqualified") {

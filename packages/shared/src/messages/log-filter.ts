@@ -8,6 +8,12 @@ export interface LogFilter {
   readonly from?: number | undefined;
   readonly to?: number | undefined;
   readonly durationMsMin?: number | undefined;
+  /** The first hexadecimal digits of the request's ID. */
+  readonly idPrefix?: string | undefined;
+  /** False leaves out the cluster's own operations. */
+  readonly internal?: boolean | undefined;
+  /** Adds to L1 the valid requests that admission has turned away. */
+  readonly turnedAway?: boolean | undefined;
 }
 
 export const STATUS_FILTER = /^[1-5](\d\d|xx)$/;
@@ -17,17 +23,20 @@ export const statusRangeOf = (status: string | undefined): [number, number] =>
   status === undefined ? [0, 999] : [Number(status.replace("xx", "00")), Number(status.replace("xx", "99"))];
 
 interface Logged {
+  readonly requestId?: string;
   readonly operation: string | null;
   readonly at: number;
   readonly status: number | null;
   readonly durationMs: number | null;
 }
 
-export function matchesLogFilter(filter: LogFilter, { operation, at, status, durationMs }: Logged): boolean {
+export function matchesLogFilter(filter: LogFilter, logged: Logged): boolean {
+  const { requestId, operation, at, status, durationMs } = logged;
   const [lowest, highest] = statusRangeOf(filter.status);
   return (
     (filter.operation === undefined || filter.operation === operation) &&
     (filter.status === undefined || (status !== null && status >= lowest && status <= highest)) &&
+    (filter.idPrefix === undefined || requestId?.startsWith(filter.idPrefix) === true) &&
     at >= (filter.from ?? 0) &&
     at < (filter.to ?? Number.POSITIVE_INFINITY) &&
     (durationMs ?? 0) >= (filter.durationMsMin ?? 0)

@@ -30,8 +30,7 @@ import { answerRetry, answerReviewed, attach, type Identity, identify, isAnswere
 import { screenRules } from "./rules/screen-rules.ts";
 import { admittingVersion, type Client, isKeyReused, screenSender } from "./screening.ts";
 import type { AdmissionContext } from "./state.ts";
-
-const TEXT_KEPT_MAX = 200;
+import { TEXT_KEPT_MAX } from "./turned-away.ts";
 
 /** A request that has waited for its `turn` is screened again, because blocks and logs may have changed. */
 export function admit(regulator: AdmissionContext, request: AdmitRequest, turn?: Turn): void {
@@ -214,6 +213,7 @@ function refuse(regulator: AdmissionContext, request: AdmitRequest, refusal: Ref
   const logged = regulator.application.operationOf(request.operation)?.hasSecrets ? "" : detail;
   if (INVALID.has(counted))
     logInvalid(regulator, request, clientId ?? "", response.status, counted, refusal.logged ?? logged);
+  else regulator.admission.turnedAway.add(request, clientId ?? "", response.status, problem, regulator.step.wall);
   respond(regulator, request.exchange, response);
 }
 

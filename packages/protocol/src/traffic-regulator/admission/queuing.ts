@@ -133,7 +133,9 @@ function shed(regulator: AdmissionContext, turns: readonly Turn[]): void {
   for (const turn of turns) refuse(regulator, turn, isOutage ? OVERLOADED : SHED);
 }
 
-function refuse(regulator: AdmissionContext, { request }: Turn, refusal: Refusal): void {
+function refuse(regulator: AdmissionContext, { request, caller }: Turn, refusal: Refusal): void {
   regulator.traffic.count(`rejected.${refusal.counted}`);
-  respond(regulator, request.exchange, problemResponse(refusal.problem, refusal));
+  const response = problemResponse(refusal.problem, refusal);
+  regulator.admission.turnedAway.add(request, caller.name, response.status, refusal.problem, regulator.step.wall);
+  respond(regulator, request.exchange, response);
 }

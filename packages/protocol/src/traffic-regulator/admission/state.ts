@@ -7,10 +7,12 @@ import { InvalidRequestLimiter } from "./invalid-requests.ts";
 import { RuleLane } from "./rules/rule-lane.ts";
 import { RuleSet } from "./rules/rule-set.ts";
 import { ClientDirectory } from "./screening.ts";
+import { TurnedAway } from "./turned-away.ts";
 
 export interface AdmissionState {
   readonly clients: ClientDirectory;
   readonly unqualified: InvalidRequestLimiter;
+  readonly turnedAway: TurnedAway;
   readonly rules: RuleSet;
   readonly ruleLane: RuleLane;
   readonly spellings: AttackSpellings;
@@ -24,6 +26,7 @@ export interface AdmissionContext extends LifecycleContext {
 export const createAdmissionState = (compile: CompileExpression | undefined): AdmissionState => ({
   clients: new ClientDirectory(),
   unqualified: new InvalidRequestLimiter(),
+  turnedAway: new TurnedAway(),
   rules: new RuleSet(compile),
   ruleLane: new RuleLane(),
   spellings: new AttackSpellings(),

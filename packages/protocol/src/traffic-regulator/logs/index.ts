@@ -29,4 +29,4 @@ export { nameOfSent } from "./resends.ts";
 export { generationAt } from "./seed-generation.ts";
 export { countFailure, note, noteAnswered, noteById, reportEvent } from "./state.ts";
 export { RequestTrace } from "./traces.ts";
-export type { VerifiedEntry } from "./verified-log.ts";
+export { isHiddenAsInternal, type VerifiedEntry } from "./verified-log.ts";

@@ -5,6 +5,7 @@
 import {
   ByteReader,
   ByteWriter,
+  isManagerOperation,
   isSystemPrincipal,
   type LogFilter,
   numberInDigest,
@@ -51,6 +52,12 @@ const fingerprintOf = (digest: string): number => numberInDigest(digest, 0, FING
 const isOfClient = ({ operation, clientId }: VerifiedEntry): boolean =>
   operation !== GENESIS_OPERATION && !isSystemPrincipal(clientId);
 
+/** A search for one of the cluster's own operations or principals finds it even so. */
+export const isHiddenAsInternal = (search: VerifiedSearch, operation: string): boolean =>
+  search.internal === false &&
+  (search.operation ?? search.clientId) === undefined &&
+  (operation === GENESIS_OPERATION || isManagerOperation(operation));
+
 function tagOf(name: string): number {
   let tag = 0;
   for (let index = 0; index < name.length; index++) tag = (Math.imul(tag, 31) + name.charCodeAt(index)) & 0x3fffffff;
@@ -96,7 +103,9 @@ export class VerifiedLog {
 
   /** Newest first. */
   newest(limit: number, search: VerifiedSearch = {}): VerifiedEntry[] {
-    const { clientId, operation, from, to, durationMsMin = 0 } = search;
+    const { clientId, operation, from, to, durationMsMin = 0, idPrefix = "" } = search;
+    const lowestId = fingerprintOf(idPrefix.padEnd(FINGERPRINT_DIGITS, "0"));
+    const highestId = fingerprintOf(idPrefix.padEnd(FINGERPRINT_DIGITS, "f"));
     const clientTag = clientId === undefined ? undefined : tagOf(clientId);
     const operationTag = operation === undefined ? undefined : operationTagOf(operation);
     const [lowest, highest] = statusRangeOf(search.status);
@@ -113,7 +122,9 @@ export class VerifiedLog {
         if (clientTag !== undefined && tags[index] !== clientTag) continue;
         if (operationTag !== undefined && outcome - status !== operationTag) continue;
         if (status < lowest || status > highest || (tags[index + 2] as number) < durationMsMin) continue;
+        if (this.#byId.numberAt(position) < lowestId || this.#byId.numberAt(position) > highestId) continue;
         const entry = this.#read(position);
+        if (!entry.requestId.startsWith(idPrefix) || isHiddenAsInternal(search, entry.operation)) continue;
         if ((clientId ?? entry.clientId) === entry.clientId && (operation ?? entry.operation) === entry.operation)
           found.push(entry);
       }

@@ -35,6 +35,9 @@ export const requestProcedures = (requests: Requests) => ({
   search: read("metadata.read")
     .input(searchInput)
     .query(({ input }) => requests.search(input)),
+  find: read("metadata.read")
+    .input(z.object({ idPrefix: z.string().regex(/^[0-9a-f]{6,64}$/, "expected 6 to 64 hex digits") }))
+    .query(({ input }) => requests.find(input.idPrefix)),
   cancel: change("request.cancel", cancelInput, ({ requestId, reason }) => ({ subject: requestId, reason })).mutation(
     ({ ctx, input }) => requests.cancel(input.requestId, ctx.actor.name),
   ),

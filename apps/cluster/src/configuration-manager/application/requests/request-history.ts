@@ -5,7 +5,7 @@
  */
 import type { ContractJson } from "@redoubt/application";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
-import { type LogFilter, matchesLogFilter, type RequestId, type RequestTraceSeen, stopText } from "@redoubt/shared";
+import { type RequestId, type RequestTraceSeen, stopText } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import type { TrafficView } from "../../overview/health/traffic.ts";
 import type { HistorySearch } from "../history/search.ts";
@@ -18,6 +18,7 @@ import type { Retention } from "../../cluster/retention/retention.ts";
 import { droppedNote } from "../state-explorer/horizon.ts";
 import { cancelRequest } from "./cancel-request.ts";
 import { outcomeOf, toLogEntry } from "./log-entry.ts";
+import { type LogSearch, type Logs, matchingEntries, PAGE_MAX, pageOfEntries } from "./log-search.ts";
 import { faultOf, runsOf } from "./request-fault.ts";
 import { answersOf, attemptOf, attemptsOf, hopsOf, testsKnown, testsOf } from "./request-hops.ts";
 import { type Entry, recordsOf, text, traceOf } from "./request-records.ts";
@@ -32,18 +33,9 @@ import type {
   RequestHistory,
 } from "./types.ts";
 
-const PAGE_MAX = 500;
-
 interface RequestParts extends BaseParts<"database" | "regulator" | "state"> {
   readonly contract: ContractJson;
   readonly traffic: TrafficView;
-}
-
-interface LogSearch extends LogFilter {
-  readonly log: LogPage["log"];
-  readonly limit: number;
-  readonly internal: boolean;
-  readonly client?: string | undefined;
 }
 
 export class Requests {
@@ -158,35 +150,36 @@ export class Requests {
     const newestFirst = log === "L3" ? [...entries].reverse() : entries;
     const numbered = newestFirst.map((entry, index) => toLogEntry(log, entry, Math.max(1, total - index)));
     const isWanted = (entry: LogEntry): boolean =>
-      (before === undefined || entry.number < before) &&
-      (internal || entry.operation !== GENESIS_OPERATION) &&
-      // A regulator of the previous release ignores the filter.
-      (client === undefined || entry.client === client);
+      (before === undefined || entry.number < before) && (internal || entry.operation !== GENESIS_OPERATION);
     const page = numbered.filter(isWanted).slice(0, limit);
     return { log, total, entries: log === "L1" ? await this.#withReviews(page) : page };
   }
 
+  get #logs(): Logs {
+    return { regulator: this.#parts.regulator, withReviews: (entries) => this.#withReviews(entries) };
+  }
+
   /** The newest matching requests of one log, or of all three. `total` counts those returned. */
-  async search(search: LogSearch): Promise<LogPage> {
-    const { log, limit, internal, client, ...filter } = search;
-    const isWanted = ({ at, replyStatus: status, ...entry }: LogEntry): boolean =>
-      (internal || entry.operation !== GENESIS_OPERATION) &&
-      // A regulator of the previous release ignores the filters.
-      (client === undefined || entry.client === client) &&
-      matchesLogFilter(filter, { ...entry, status, at: Date.parse(at) });
-    const question = { limit, filter, ...(client === undefined ? {} : { clientId: client }) };
-    const pages = await Promise.all(
-      (log === "all" ? (["L3", "L2", "L1"] as const) : [log]).map(async (each) => {
-        const { entries } = await this.#parts.regulator.searchLog({ ...question, log: each });
-        const found = entries.map((entry) => toLogEntry(each, entry, 0)).filter(isWanted);
-        return each === "L1" ? this.#withReviews(found) : found;
-      }),
+  async search(search: LogSearch): Promise<LogPage & { olderThan: number | null }> {
+    const { entries, olderThan } = await pageOfEntries(this.#logs, search);
+    const numbered = entries.map((entry, index) => ({ ...entry, number: entries.length - index }));
+    return { log: search.log, total: entries.length, entries: numbered, olderThan };
+  }
+
+  /** The only request whose ID begins with these digits, in the regulator's logs or in the quarantine. */
+  async find(idPrefix: string): Promise<{ requestId: string }> {
+    const [logged, quarantined] = await Promise.all([
+      matchingEntries(this.#logs, { log: "all", limit: 2, idPrefix }),
+      this.#parts.database.answering((store) => store.quarantine.list({ idPrefix, limit: 2 })).catch(() => undefined),
+    ]);
+    const [requestId, other] = new Set(
+      [...logged, ...(quarantined?.items ?? [])].flatMap((entry) => entry.requestId ?? []),
     );
-    // A request that has ended between two reads is in both logs.
-    const distinct = new Map(pages.flat().map((entry, index) => [entry.requestId ?? index, entry]));
-    const newest = [...distinct.values()].sort((one, other) => other.at.localeCompare(one.at)).slice(0, limit);
-    const entries = newest.map((entry, index) => ({ ...entry, number: newest.length - index }));
-    return { log, total: entries.length, entries };
+    if (requestId === undefined)
+      throw new AdministrationError("not-found", `No recent request ID starts with ${idPrefix}; use the full ID.`);
+    if (other !== undefined)
+      throw new AdministrationError("conflict", `Several request IDs start with ${idPrefix}; give more digits.`);
+    return { requestId };
   }
 
   /** Only the manager knows every state of a review. The log stays readable while its database is down. */
