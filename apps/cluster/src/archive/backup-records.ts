@@ -31,9 +31,14 @@ const folderSchema = z
     "expected an absolute path, or s3://BUCKET/PATH without a slash at the end",
   );
 
-export const scheduleSchema = z
-  .object({
-    folder: folderSchema,
+export const destinationSchema = z.object({
+  folder: folderSchema,
+  keyFile: absolutePath.nullable(),
+  allowUnencrypted: z.boolean().optional(),
+});
+
+export const scheduleSchema = destinationSchema
+  .extend({
     keep: z.int().min(1, "expected at least 1").max(KEEP_MAX, `expected at most ${KEEP_MAX}`),
     intervalSeconds: z
       .int()
@@ -45,9 +50,7 @@ export const scheduleSchema = z
       .string()
       .regex(/^([01]\d|2[0-3]):[0-5]\d$/, "expected a time of day such as 02:30")
       .nullable(),
-    keyFile: absolutePath.nullable(),
     withoutStores: z.boolean().optional(),
-    allowUnencrypted: z.boolean().optional(),
   })
   .refine(
     ({ intervalSeconds, dailyAt }) => (intervalSeconds === null) !== (dailyAt === null),
@@ -108,6 +111,8 @@ const finishedSchema = runSchema.extend({
 
 const stateSchema = z.object({
   schedule: scheduleSchema.nullable().default(null),
+  /** Where the host allows the console to schedule backups. */
+  destinations: z.array(destinationSchema).default([]),
   /** When the schedule was set, milliseconds since 1970. */
   scheduledAt: z.number().default(0),
   /** The last run, and the start of the last successful run, under the present schedule. */
@@ -120,6 +125,7 @@ const stateSchema = z.object({
   scheduledFiles: z.array(z.object({ file: z.string(), bytes: z.number(), etag: z.string().optional() })).default([]),
 });
 
+export type BackupDestination = z.infer<typeof destinationSchema>;
 export type BackupSchedule = z.infer<typeof scheduleSchema>;
 export type RunResult = z.infer<typeof resultSchema>;
 export type RunProgress = z.infer<typeof progressSchema>;

@@ -206,6 +206,14 @@ function registerSchedule(backup: Command): void {
       const schedule = options.off ? null : scheduleOf(options);
       show(await apiOf(options.data).backups.setSchedule.mutate(schedule), options);
     });
+  subcommand(backup, "allow", "let administrators schedule backups to this folder in the console")
+    .argument("<dir>", "a folder, created if missing", pathOrS3Url)
+    .option("--key-file <file>", "encrypt the backups there with the key in this file", localPath)
+    .addOption(new Option("--off", "withdraw the permission").conflicts("keyFile"))
+    .action(async (folder: string, options: CommonOptions & Pick<ScheduleOptions, "keyFile" | "off">) => {
+      const destination = { folder, keyFile: options.keyFile ?? null, isAllowed: !options.off };
+      show(await apiOf(options.data).backups.allow.mutate(destination), options);
+    });
   subcommand(backup, "list", "show the schedule and the most recent backups, or what a bucket holds")
     .argument("[bucket]", "s3://BUCKET/PATH: list this folder with its deleted backups; needs no cluster")
     .action(async (bucket: string | undefined, options: CommonOptions) =>
@@ -287,6 +295,8 @@ function show(status: BackupStatus, { json }: CommonOptions): void {
       `schedule: ${when} into ${folder}, keeping ${keep}, ${keyFile ? `encrypted with ${keyFile}` : "not encrypted"}${withoutStores ? ", without stores" : ""}`,
     );
   }
+  for (const { folder, keyFile } of status.destinations.filter((each) => each.folder !== schedule?.folder))
+    print(`allowed in the console: ${folder}, ${keyFile ? `encrypted with ${keyFile}` : "not encrypted"}`);
   printAdvice(describeBackups(status));
   if (progress) {
     const { step, doneBytes, totalBytes, leftMs } = progress;

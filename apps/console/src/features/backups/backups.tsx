@@ -1,5 +1,5 @@
 "use client";
-/** The backup schedule and the most recent backups. The schedule is set on the command line. */
+/** The backup schedule and the most recent backups. */
 import { timeLeftClause } from "@redoubt/shared";
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { beatMs } from "@/live/freshness";
@@ -8,18 +8,18 @@ import type { Answers } from "@/live/types";
 import { formatBytes, formatDuration, plural } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
 import { type Fact, Facts } from "@/ui/facts";
-import { CommandLine } from "@/ui/hash";
+import { DialogButton } from "@/ui/forms/dialog-host";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { Section } from "@/ui/page";
 import { ProgressBar } from "@/ui/progress";
 import { Status } from "@/ui/status";
 import { Ago, Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
-import { FormDialog } from "../shell/form-dialog";
-import { useAction } from "../shell/use-action";
 import { usePermission } from "../shell/use-permission";
 import { BackupsTable } from "./backups-table";
+import { ScheduleDialog } from "./schedule-dialog";
 
 type Backups = Answers["backups"]["show"];
 
@@ -28,18 +28,36 @@ const useBackups = () => useQuery({ ...useTRPC().backups.show.queryOptions(), re
 export function BackupState({ className }: { className: string }) {
   const { data, error } = useBackups();
   const mayRun = usePermission("backup.run");
-  const [isAsking, setAsking] = useAction("back-up");
+  const maySchedule = usePermission("backup.schedule");
   return (
     <Section
       id="backups"
       title="Backups"
       className={className}
       aside={
-        mayRun &&
         data && (
-          <Button size="sm" look="primary" disabled={data.isRunning} onClick={() => setAsking(true)}>
-            Back up now…
-          </Button>
+          <span className="flex flex-wrap gap-2">
+            {maySchedule && (
+              <DialogButton
+                size="sm"
+                action="schedule"
+                dialog={(close) => <ScheduleDialog schedule={data.schedule} onClose={close} />}
+              >
+                {data.schedule ? "Change schedule…" : "Schedule…"}
+              </DialogButton>
+            )}
+            {mayRun && (
+              <DialogButton
+                size="sm"
+                look="primary"
+                action="back-up"
+                disabledReason={data.isRunning ? "A backup is running." : undefined}
+                dialog={(close) => <BackUpDialog target={data.target} onClose={close} />}
+              >
+                Back up now…
+              </DialogButton>
+            )}
+          </span>
         )
       }
     >
@@ -55,13 +73,7 @@ export function BackupState({ className }: { className: string }) {
           {data.isOverdue && <Banner tone="bad" title="The scheduled backup is overdue" className="mb-4" />}
           {data.isRunning && <Banner tone="accent" title="A backup is running" className="mb-4" />}
           {data.progress && <BackupProgress {...data.progress} />}
-          {isAsking && <BackUpDialog target={data.target} onClose={() => setAsking(false)} />}
           <Facts facts={[["Last good backup", lastGood(data)], ...scheduleFacts(data)]} />
-          {data.schedule === null && (
-            <div className="mt-3">
-              <CommandLine command="npx redoubt backup schedule --at 02:30 --folder /mnt/backups/redoubt" />
-            </div>
-          )}
         </>
       )}
     </Section>
@@ -133,8 +145,8 @@ function BackUpDialog({ target, onClose }: { target: Backups["target"]; onClose:
       title="Back up now"
       description="The servers pause for at most two seconds. The file contains the cluster’s secrets, and is kept until you delete it."
       action="Back up"
-      sending={start}
-      onSend={() => start.mutate({})}
+      form={useForm({})}
+      onSend={() => start.mutateAsync({})}
       onClose={onClose}
     >
       <Facts

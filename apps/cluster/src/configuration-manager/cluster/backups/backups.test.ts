@@ -248,6 +248,33 @@ test("a schedule is refused for a folder inside the data folder, a missing key, 
   expect(backups.show().schedule).toBeNull();
 });
 
+test("the console schedules backups only to a destination that the host has allowed, with its key", async () => {
+  const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
+  const { folder } = schedule;
+  const set = (changes: Partial<BackupSchedule> = {}) => backups.setSchedule({ ...schedule, ...changes }, ada);
+  const allow = (isAllowed: boolean, actor = admin) => backups.allow({ folder, keyFile: null, isAllowed }, actor);
+  await expect(set()).rejects.toThrow("does not allow");
+  for (const via of ["console", "token"] as const)
+    await expect(allow(true, { ...ada, via })).rejects.toThrow("on the cluster's machine");
+  expect(existsSync(folder)).toBe(false);
+  await allow(true);
+  startManager();
+  for (const other of [{ folder: `${folder}/../other` }, { folder: `${folder}/below` }, { keyFile: "/other.key" }])
+    await expect(set(other)).rejects.toThrow("does not allow");
+  expect((await set({ keep: 9 })).schedule).toMatchObject({ folder, keep: 9 });
+  await expect(allow(false)).rejects.toThrow("The schedule uses");
+  await backups.setSchedule(null, ada);
+  await allow(false);
+  await expect(set()).rejects.toThrow("does not allow");
+});
+
+test("the console can turn the host's schedule off and on again", async () => {
+  const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
+  await backups.setSchedule(schedule, admin);
+  expect((await backups.setSchedule(null, ada)).destinations).toEqual([{ folder: schedule.folder, keyFile: null }]);
+  expect((await backups.setSchedule(schedule, ada)).schedule).toEqual(schedule);
+});
+
 test("a requested backup runs once at a time, is audited under its user, and uses the schedule's folder", async () => {
   const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
   expect(backups.startNow(ada)).toMatchObject({ isRunning: true, target: { isDefault: true } });

@@ -11,6 +11,7 @@ import { isUrl, type S3Access } from "@redoubt/shared";
 import { z } from "zod";
 import { draftOf } from "../../../archive/archive-writer.ts";
 import {
+  type BackupDestination,
   type BackupSchedule,
   type BackupState,
   emptyState,
@@ -23,17 +24,17 @@ import {
   writeBackupState,
   writeRunRecord,
 } from "../../../archive/backup-records.ts";
-import { storeAccess } from "../../../archive/bucket-access.ts";
-import { fileError, messageOf } from "../../../archive/file-errors.ts";
+import { messageOf } from "../../../archive/file-errors.ts";
 import { RefusedError } from "../../../runtime/command-errors.ts";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../../runtime/data-layout.ts";
 import { type Actor, AdministrationError, type AuditTrail } from "../../api/actor.ts";
 import type { Incidents } from "../../incidents/records/incidents.ts";
 import { runBackupProcess, runVerifyProcess } from "./backup-process.ts";
+import { admitSchedule, allowDestination, destinationsOf } from "./destinations.ts";
 import { isOverdue, nextStartAt, yieldMsOf } from "./due-times.ts";
 import { MissingFiles } from "./missing-files.ts";
-import { prepareTarget, requireFiles } from "./targets.ts";
+import { requireFiles } from "./targets.ts";
 import type { BackupStatus, BackupSummary } from "./types.ts";
 import { cancelled, done, failed, type Job, LOST, type Status } from "../jobs/job.ts";
 import type { JobRunner, Jobs } from "../jobs/runner.ts";
@@ -155,7 +156,8 @@ export class Backups {
     const files = { lastGood: this.#lastGood, pruned, missing: [...this.#missing.ids] };
     const progress = this.#liveRun?.progress ?? null;
     const verifying = this.#verifications.running[0]?.data ?? null;
-    return { ...this.summary(), progress, schedule, history, ...files, verifying, target };
+    const destinations = destinationsOf(this.#state);
+    return { ...this.summary(), progress, schedule, destinations, history, ...files, verifying, target };
   }
 
   get #folder(): string {
@@ -206,29 +208,24 @@ export class Backups {
    * @param s3 for a folder in a bucket; kept until the schedule is replaced
    */
   async setSchedule(schedule: BackupSchedule | null, actor: Actor, s3?: S3Access): Promise<BackupStatus> {
-    // A schedule writes every secret to a path of the caller's choice.
-    if (actor.via !== "local")
-      throw new AdministrationError(
-        "refused",
-        "Set the backup schedule on the cluster's machine, without an API token.",
-      );
+    const destinations = await admitSchedule(this.#parts.data, this.#state, schedule, actor, s3);
+    const scheduledAt = this.#parts.jobs.clock.now();
+    return this.#change({ schedule, destinations, scheduledAt, lastScheduled: null, lastScheduledGoodAt: null });
+  }
+
+  async allow(destination: BackupDestination & { isAllowed: boolean }, actor: Actor): Promise<BackupStatus> {
+    return this.#change({ destinations: await allowDestination(this.#parts.data, this.#state, destination, actor) });
+  }
+
+  #change(changes: Partial<BackupState>): BackupStatus {
+    const state = { ...this.#state, ...changes };
     try {
-      if (schedule !== null) await prepareTarget(this.#parts.data, schedule, s3);
-      storeAccess(this.#parts.data, schedule && isUrl(schedule.folder) ? s3 : undefined);
-      const state = {
-        ...this.#state,
-        schedule,
-        scheduledAt: this.#parts.jobs.clock.now(),
-        lastScheduled: null,
-        lastScheduledGoodAt: null,
-      };
       writeBackupState(this.#parts.data, state);
-      this.#state = state;
-      this.#stateProblem = null;
-    } catch (thrown) {
-      const error = fileError(thrown, "write", schedule?.folder ?? this.#parts.data);
+    } catch (error) {
       throw error instanceof RefusedError ? new AdministrationError("refused", error.message) : error;
     }
+    this.#state = state;
+    this.#stateProblem = null;
     return this.show();
   }
 

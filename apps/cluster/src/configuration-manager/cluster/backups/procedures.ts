@@ -1,7 +1,7 @@
 /** The backup schedule and the recent backups. */
 import { s3AccessSchema } from "@redoubt/shared";
 import { z } from "zod";
-import { scheduleSchema } from "../../../archive/backup-records.ts";
+import { destinationSchema, scheduleSchema } from "../../../archive/backup-records.ts";
 import { identifierInput } from "../../api/inputs.ts";
 import { change, read } from "../../api/trpc.ts";
 import type { Backups } from "./backups.ts";
@@ -18,6 +18,10 @@ export const backupProcedures = (backups: Backups) => ({
     subject: id,
     summary: "Start to verify a backup",
   })).mutation(({ ctx, input }) => backups.verify(input.id, ctx.actor)),
+  allow: change("backup.schedule", destinationSchema.extend({ isAllowed: z.boolean() }), ({ folder, isAllowed }) => ({
+    subject: folder,
+    summary: `${isAllowed ? "Allow" : "Stop allowing"} backups to ${folder}`,
+  })).mutation(({ ctx, input }) => backups.allow(input, ctx.actor)),
   setSchedule: change("backup.schedule", scheduleInput, (schedule) =>
     schedule === null
       ? { subject: "backups", summary: "Turn scheduled backups off" }

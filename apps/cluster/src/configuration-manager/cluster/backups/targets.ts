@@ -4,7 +4,7 @@ import { access, mkdir } from "node:fs/promises";
 import { isUrl, S3_ACCESS_MISSING, type S3Access } from "@redoubt/shared";
 import { openObjectStorage } from "../../../adapters/s3/index.ts";
 import { checkTargetFolder, readKeyOutside, requireEncryption } from "../../../archive/backup-places.ts";
-import type { BackupSchedule, FinishedRun } from "../../../archive/backup-records.ts";
+import type { BackupDestination, FinishedRun } from "../../../archive/backup-records.ts";
 import { messageOf } from "../../../archive/file-errors.ts";
 import { RefusedError } from "../../../runtime/command-errors.ts";
 import { AdministrationError } from "../../api/actor.ts";
@@ -14,8 +14,8 @@ import { isPresent } from "./missing-files.ts";
 const PROBE_MS = 20_000;
 
 /** @throws RefusedError or a system error unless backups can be written there */
-export async function prepareTarget(data: string, schedule: BackupSchedule, s3?: S3Access): Promise<void> {
-  const { folder, keyFile, allowUnencrypted } = schedule;
+export async function prepareTarget(data: string, destination: BackupDestination, s3?: S3Access): Promise<void> {
+  const { folder, keyFile, allowUnencrypted } = destination;
   requireEncryption(folder, keyFile, allowUnencrypted);
   if (keyFile !== null) readKeyOutside(data, keyFile);
   if (isUrl(folder)) return probeBucket(folder, s3);

@@ -1,5 +1,5 @@
 /** Plain data about backups. Times are ISO 8601 UTC. */
-import type { BackupSchedule, FinishedRun, RunProgress } from "../../../archive/backup-records.ts";
+import type { BackupDestination, BackupSchedule, FinishedRun, RunProgress } from "../../../archive/backup-records.ts";
 
 export interface BackupSummary {
   /** Snapshot time of the last backup that was written and verified, scheduled or not, and whose file is not known to be gone. */
@@ -15,6 +15,8 @@ export interface BackupSummary {
 
 export interface BackupStatus extends BackupSummary {
   schedule: BackupSchedule | null;
+  /** Where the console may schedule backups. */
+  destinations: BackupDestination[];
   /** Of the backup that runs on this manager's host, once its size is known. */
   progress: RunProgress | null;
   lastGood: FinishedRun | null;
