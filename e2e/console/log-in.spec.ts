@@ -34,3 +34,19 @@ test("@quick every page requires a login; a wrong password is refused and the ri
   await page.goto("/quarantine");
   await expect(page, "after log-out").toHaveURL("/login?page=%2Fquarantine");
 });
+
+test("what is typed before the login page's scripts have loaded is kept", async ({ page, cluster }) => {
+  let release = (): void => undefined;
+  const typed = new Promise<void>((resolve) => {
+    release = resolve;
+  });
+  await page.route("**/*.js", (route) => typed.then(() => route.continue()));
+  await page.goto("/login", { waitUntil: "commit" });
+  await page.getByLabel("E-mail").fill(cluster.access.email);
+  await page.getByLabel("Password").fill(cluster.access.password);
+  release();
+  await expect(async () => {
+    await page.getByRole("button", { name: "Log in" }).click({ timeout: 1_000 }).catch(String);
+    await expect(page.getByRole("heading", { name: "Overview", level: 1 })).toBeVisible({ timeout: 5_000 });
+  }).toPass({ timeout: 60_000 });
+});

@@ -15,7 +15,7 @@ test("@long a caller is listed by its load, and a rate limit applies until it is
   await page.getByRole("button", { name: "Adjust caller crawler" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByLabel("Requests at most").fill("0");
-  await dialog.getByLabel("In seconds").fill("3600");
+  await dialog.getByLabel("Within").fill("1h");
   await dialog.getByRole("button", { name: "Save" }).click();
   await expect(dialog).toContainText(/a whole number from 1/);
   await expectAccessible(page, "the dialog for a rate limit");

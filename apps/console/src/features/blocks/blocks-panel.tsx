@@ -31,10 +31,14 @@ export function BlocksPanel() {
         actions={
           <>
             {mayAllow && (
-              <DialogButton dialog={(close) => <OrderDialog verb="allow" onClose={close} />}>Allow…</DialogButton>
+              <DialogButton action="allow" dialog={(close) => <OrderDialog verb="allow" onClose={close} />}>
+                Allow…
+              </DialogButton>
             )}
             {mayBlock && (
-              <DialogButton dialog={(close) => <OrderDialog verb="block" onClose={close} />}>Block…</DialogButton>
+              <DialogButton action="block" dialog={(close) => <OrderDialog verb="block" onClose={close} />}>
+                Block…
+              </DialogButton>
             )}
           </>
         }

@@ -29,7 +29,7 @@ export function Isolation({ className }: { className: string }) {
       className={className}
       aside={
         mayIsolate && (
-          <DialogButton size="sm" dialog={(close) => <IsolateDialog onClose={close} />}>
+          <DialogButton size="sm" action="isolate" dialog={(close) => <IsolateDialog onClose={close} />}>
             Isolate a server…
           </DialogButton>
         )

@@ -5,17 +5,18 @@ import {
   CLASS_TITLES,
   describeLoadPolicy,
   isSystemPrincipal,
+  LOAD_WINDOW_SECONDS,
   type LoadFigures,
   type LoadPolicy,
   type LoadScope,
 } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import { formatCount, formatDuration, formatPercent, formatRate } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
+import { DialogButton, useDialog } from "@/ui/forms/dialog-host";
 import { NameLink } from "@/ui/link";
 import { Empty, PageHeader, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
@@ -36,9 +37,11 @@ type Edit = ((policy: LoadPolicy) => void) | undefined;
 export function LoadPanel() {
   const { data, error } = useQuery({ ...useTRPC().load.show.queryOptions(), refetchInterval: beatMs });
   const mayManage = usePermission("load.manage");
-  const [edited, setEdited] = useState<LoadPolicy | null>(null);
+  const open = useDialog();
+  const settingOf = (row: LoadPolicy) =>
+    data?.policies.find(({ scope, name }) => scope === row.scope && name === row.name) ?? row;
   const edit: Edit = mayManage
-    ? (row) => setEdited(data?.policies.find(({ scope, name }) => scope === row.scope && name === row.name) ?? row)
+    ? (row) => open((close) => <PolicyDialog policy={settingOf(row)} onClose={close} />)
     : undefined;
   const { usage, passwords } = data ?? {};
   const total = usage?.classes.reduce((sum, { costPerSecond }) => sum + costPerSecond, 0) ?? 0;
@@ -46,12 +49,16 @@ export function LoadPanel() {
     <>
       <PageHeader
         title="Load"
-        sentence="Who has used the cluster in about the last minute. Heavy callers wait so that the others need not, and are never blocked for it."
+        sentence={`Who has used the cluster in the last minute, with their rates over the last ${LOAD_WINDOW_SECONDS} seconds. Heavy callers wait so that the others need not, and are never blocked for it.`}
         actions={
           edit && (
-            <Button look="primary" onClick={() => edit({ scope: "caller", name: "" })}>
+            <DialogButton
+              look="primary"
+              action="limit"
+              dialog={(close) => <PolicyDialog policy={{ scope: "caller", name: "" }} onClose={close} />}
+            >
               Set weight or limit…
-            </Button>
+            </DialogButton>
           )
         }
       />
@@ -73,7 +80,6 @@ export function LoadPanel() {
           )}
         </div>
       )}
-      {edited && <PolicyDialog policy={edited} onClose={() => setEdited(null)} />}
     </>
   );
 }
@@ -144,7 +150,6 @@ function Usage({
 }
 
 function Policies({ policies, edit }: { policies: readonly LoadPolicy[]; edit: Edit }) {
-  const [removed, setRemoved] = useState<LoadPolicy | null>(null);
   return (
     <Section id="policies" title="Weights and rate limits">
       <Table label="Weights and rate limits" stacks>
@@ -163,9 +168,13 @@ function Policies({ policies, edit }: { policies: readonly LoadPolicy[]; edit: E
                     <Button size="sm" aria-label={`Change ${policy.name}`} onClick={() => edit(policy)}>
                       Change…
                     </Button>
-                    <Button size="sm" aria-label={`Remove ${policy.name}`} onClick={() => setRemoved(policy)}>
+                    <DialogButton
+                      size="sm"
+                      aria-label={`Remove ${policy.name}`}
+                      dialog={(close) => <RemovePolicyDialog policy={policy} onClose={close} />}
+                    >
                       Remove…
-                    </Button>
+                    </DialogButton>
                   </span>
                 )}
               </Cell>
@@ -173,7 +182,6 @@ function Policies({ policies, edit }: { policies: readonly LoadPolicy[]; edit: E
           ))}
         </tbody>
       </Table>
-      {removed && <RemovePolicyDialog policy={removed} onClose={() => setRemoved(null)} />}
     </Section>
   );
 }

@@ -5,19 +5,21 @@ import {
   CLASS_WEIGHTS,
   callerClasses,
   describeLoadPolicy,
+  durationText,
   type LoadPolicy,
   type LoadScope,
   loadScopes,
   shellWord,
 } from "@redoubt/shared";
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { useBackgroundRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { inert } from "@/text/inert";
 import { SelectField, TextField } from "@/ui/field";
+import { DurationField, durationWord, secondsOf } from "@/ui/forms/fields";
+import { FormDialog } from "@/ui/forms/form-dialog";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
-import { FormDialog } from "../shell/form-dialog";
 
 interface PolicyDialogProps {
   policy: LoadPolicy;
@@ -34,67 +36,59 @@ const useOptions = (onSuccess: () => void) => useBackgroundRefresh(useTRPC().loa
 
 export function PolicyDialog({ policy, onClose }: PolicyDialogProps) {
   const set = useMutation(useTRPC().load.set.mutationOptions(useOptions(onClose)));
-  const [scope, setScope] = useState(policy.scope);
-  const [typed, setTyped] = useState({
+  const form = useForm({
+    scope: policy.scope,
     name: policy.name,
     weight: String(policy.weight ?? ""),
     limit: String(policy.rate?.limit ?? ""),
-    seconds: String(policy.rate?.seconds ?? 1),
+    seconds: durationText(1_000 * (policy.rate?.seconds ?? 1)),
   });
-  const field = (key: keyof typeof typed) => ({
-    value: typed[key],
-    onChange: ({ target }: { target: { value: string } }) => setTyped({ ...typed, [key]: target.value }),
-    autoComplete: "off",
-  });
+  const { scope, ...typed } = form.values;
   const name = typed.name.trim();
   const weight = typed.weight.trim() === "" ? undefined : Number(typed.weight);
-  const rate = typed.limit.trim() === "" ? undefined : { limit: Number(typed.limit), seconds: Number(typed.seconds) };
+  const rate =
+    typed.limit.trim() === "" ? undefined : { limit: Number(typed.limit), seconds: secondsOf(typed.seconds) };
   const usual = scope === "class" && Object.hasOwn(CLASS_WEIGHTS, name) ? CLASS_WEIGHTS[name as CallerClass] : 1;
   const existing = useQuery(useTRPC().load.show.queryOptions()).data?.policies.find(
     (each) => each.scope === scope && each.name === name,
   );
-  const flags = `${weight === undefined ? "" : ` --weight ${weight}`}${rate ? ` --rate ${rate.limit}/${rate.seconds}s` : ""}`;
+  const flags = `${weight === undefined ? "" : ` --weight ${weight}`}${rate ? ` --rate ${rate.limit}/${durationWord(typed.seconds)}` : ""}`;
   return (
     <FormDialog
       title="Set a weight or a rate limit"
       description="A weight matters only while the cluster is busy. A rate limit always applies."
       action="Save"
-      sending={set}
-      onSend={() => set.mutate({ scope, name, weight, rate })}
+      form={form}
+      onSend={() => set.mutateAsync({ scope, name, weight, rate })}
       onClose={onClose}
       after={
         <CommandLine command={`npx redoubt load set ${scope} ${name === "" ? "NAME" : shellWord(name)}${flags}`} />
       }
     >
-      {(problems) => (
-        <>
-          <SelectField
-            label="Applies to"
-            value={scope}
-            onChange={({ target }) => setScope(target.value as LoadScope)}
-            options={loadScopes.map((value) => ({ value, label: value }))}
-          />
-          <TextField label="Name" hint={hints[scope]} error={problems.name} required {...field("name")} />
-          <TextField
-            label="Weight"
-            hint={`Twice the weight gives twice the share. The default is ${usual}.`}
-            inputMode="decimal"
-            error={problems.weight}
-            {...field("weight")}
-          />
-          <div className="grid grid-cols-2 items-start gap-3">
-            <TextField
-              label="Requests at most"
-              hint="More get 429. Empty for no limit."
-              inputMode="numeric"
-              error={problems["rate.limit"] ?? problems.rate}
-              {...field("limit")}
-            />
-            <TextField label="In seconds" inputMode="numeric" error={problems["rate.seconds"]} {...field("seconds")} />
-          </div>
-          {existing && <p className="text-ink-soft">This replaces: {describeLoadPolicy(existing)}.</p>}
-        </>
-      )}
+      <SelectField
+        label="Applies to"
+        options={loadScopes.map((value) => ({ value, label: value }))}
+        {...form.field("scope")}
+      />
+      <TextField label="Name" hint={hints[scope]} autoComplete="off" {...form.field("name", { required: true })} />
+      <TextField
+        label="Weight"
+        hint={`Twice the weight gives twice the share. The default is ${usual}.`}
+        inputMode="decimal"
+        autoComplete="off"
+        {...form.field("weight")}
+      />
+      <div className="grid grid-cols-2 items-start gap-3">
+        <TextField
+          label="Requests at most"
+          hint="More get 429. Empty for no limit."
+          inputMode="numeric"
+          autoComplete="off"
+          {...form.field("limit")}
+        />
+        <DurationField label="Within" hint="Such as 1s, 10m or 1h." form={form} name="seconds" />
+      </div>
+      {existing && <p className="text-ink-soft">This replaces: {describeLoadPolicy(existing)}.</p>}
     </FormDialog>
   );
 }
@@ -107,8 +101,8 @@ export function RemovePolicyDialog({ policy, onClose }: PolicyDialogProps) {
       title={`Remove the setting of ${inert(name)}`}
       description="It gets the default weight and no rate limit."
       action="Remove"
-      sending={remove}
-      onSend={() => remove.mutate({ scope, name })}
+      form={useForm({})}
+      onSend={() => remove.mutateAsync({ scope, name })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt load remove ${scope} ${shellWord(name)}`} />}
     >

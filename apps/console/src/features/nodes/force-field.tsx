@@ -1,23 +1,16 @@
 "use client";
 import { problemOf } from "@/live/problem";
 import { CheckField } from "@/ui/field";
+import type { FormState } from "@/ui/forms/use-form";
 
-export interface ForceFieldProps {
+interface ForceFieldProps {
   /** Of the last attempt. */
   error: unknown;
-  force: boolean;
-  onChange: (force: boolean) => void;
+  form: Pick<FormState<{ force: boolean }>, "field" | "values">;
 }
 
 /** Offered only after the manager has refused an action that can be forced. */
-export function ForceField({ error, force, onChange }: ForceFieldProps) {
-  if (!force && !(error && /\bforce\b/i.test(problemOf(error).sentence))) return null;
-  return (
-    <CheckField
-      label="Force"
-      hint="Clients get errors until the server is back."
-      checked={force}
-      onChange={({ target }) => onChange(target.checked)}
-    />
-  );
+export function ForceField({ error, form }: ForceFieldProps) {
+  if (!form.values.force && !(error && /\bforce\b/i.test(problemOf(error).sentence))) return null;
+  return <CheckField label="Force" hint="Clients get errors until the server is back." {...form.field("force")} />;
 }

@@ -1,7 +1,7 @@
 "use client";
 /** The end of a server's or node agent's log, newest line first. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import { usePathname } from "next/navigation";
+import { parseAsStringLiteral, useQueryStates } from "nuqs";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
@@ -9,12 +9,13 @@ import type { Answers } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { classes } from "@/ui/classes";
-import { SelectField, TextField } from "@/ui/field";
+import { SelectField } from "@/ui/field";
+import { urlText } from "@/ui/forms/url-state";
 import { Empty, Section } from "@/ui/page";
 import { ScrollBox } from "@/ui/scroll-box";
 import { Time } from "@/ui/time";
+import { TypedFilter } from "@/ui/typed-filter";
 import { Unavailable } from "@/ui/unavailable";
-import { useDraft } from "../shell/use-draft";
 import { usePermission } from "../shell/use-permission";
 
 type Line = Answers["servers"]["log"]["lines"][number];
@@ -25,6 +26,10 @@ const levels = [
   { value: "warn", label: "Warnings and errors" },
   { value: "error", label: "Errors" },
 ] as const;
+const filterParsers = {
+  level: parseAsStringLiteral(levels.map(({ value }) => value)).withDefault("debug"),
+  contains: urlText(),
+};
 
 export function LogTail({ name, title }: { name: string; title: string }) {
   const mayRead = usePermission("log.read");
@@ -37,15 +42,14 @@ export function LogTail({ name, title }: { name: string; title: string }) {
 
 function Tail({ name }: { name: string }) {
   const trpc = useTRPC();
-  const [level, setLevel] = useState<(typeof levels)[number]["value"]>("debug");
-  const [text, setText] = useDraft(`log filter ${usePathname()}`, "");
+  const [{ level, contains }, setFilters] = useQueryStates(filterParsers);
   const [paused, setPaused] = useState<readonly Line[] | null>(null);
   const { data, error } = useQuery({
     ...trpc.servers.log.queryOptions({ name, level, limit: linesRead }),
     refetchInterval: beatMs,
     placeholderData: keepPreviousData,
   });
-  const wanted = text.trim().toLowerCase();
+  const wanted = contains.toLowerCase();
   const lines = (paused ?? data?.lines)?.filter(({ message, fields }) =>
     `${message} ${fields}`.toLowerCase().includes(wanted),
   );
@@ -58,11 +62,16 @@ function Tail({ name }: { name: string }) {
           options={levels}
           value={level}
           onChange={({ target }) => {
-            setLevel(levels[target.selectedIndex]?.value ?? "debug");
+            void setFilters({ level: levels[target.selectedIndex]?.value ?? "debug" });
             setPaused(null);
           }}
         />
-        <TextField label="Contains" className="w-56" value={text} onChange={({ target }) => setText(target.value)} />
+        <TypedFilter
+          label="Contains"
+          className="w-56"
+          value={contains}
+          onSettle={(text) => setFilters({ contains: text })}
+        />
         <Button onClick={() => setPaused(paused === null ? (data?.lines ?? null) : null)}>
           {paused === null ? "Pause" : "Resume"}
         </Button>

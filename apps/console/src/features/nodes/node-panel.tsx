@@ -1,13 +1,12 @@
 "use client";
 /** One node: its state, its servers and their actions, charts, events and the agent's log. */
 import { useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { AsOf, useStale } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { NodeDetail } from "@/live/types";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Facts } from "@/ui/facts";
 import { CommandLine } from "@/ui/hash";
 import { ParentLink } from "@/ui/link";
@@ -119,15 +118,19 @@ function Node({ node }: { node: NodeDetail }) {
 function NodeActions({ node: { name, servers } }: { node: NodeDetail }) {
   const mayRenew = usePermission("server.renew");
   const mayPlan = usePermission("alert.silence");
-  const [renewing, setRenewing] = useState<readonly string[] | null>(null);
-  const [isPlanning, setPlanning] = useState(false);
   const running = servers.filter(({ stopped }) => !stopped).map((server) => server.name);
   return (
     <>
-      {mayPlan && <Button onClick={() => setPlanning(true)}>Schedule maintenance…</Button>}
-      {mayRenew && <Button onClick={() => setRenewing([name, ...running])}>Rejuvenate node…</Button>}
-      {isPlanning && <MaintenanceDialog node={name} onClose={() => setPlanning(false)} />}
-      {renewing && <RenewDialog servers={renewing} onClose={() => setRenewing(null)} />}
+      {mayPlan && (
+        <DialogButton dialog={(close) => <MaintenanceDialog node={name} onClose={close} />}>
+          Schedule maintenance…
+        </DialogButton>
+      )}
+      {mayRenew && (
+        <DialogButton dialog={(close) => <RenewDialog servers={[name, ...running]} onClose={close} />}>
+          Rejuvenate node…
+        </DialogButton>
+      )}
     </>
   );
 }

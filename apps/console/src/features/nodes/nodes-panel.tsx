@@ -1,11 +1,11 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
-import { useState } from "react";
 import { AsOf, useStale } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { NodeDetail } from "@/live/types";
 import { Button } from "@/ui/button";
+import { DialogButton, useDialog } from "@/ui/forms/dialog-host";
 import { CommandLine } from "@/ui/hash";
 import { NameLink } from "@/ui/link";
 import { PageHeader } from "@/ui/page";
@@ -15,6 +15,7 @@ import { Health } from "../health/health";
 import { Troubles } from "../health/troubles";
 import { Maintenance } from "../maintenance/maintenance";
 import { Internals } from "../masters/internals";
+import { InviteDialog } from "../placement/invite-dialog";
 import { Invitations } from "../placement/invitations";
 import { MoveProgress } from "../placement/move-progress";
 import {
@@ -41,12 +42,14 @@ export function NodesPanel() {
   const { data, error } = useQuery({ ...trpc.cluster.nodes.queryOptions(), refetchInterval: beatMs });
   const asOf = data?.[0]?.asOf;
   const stale = useStale(asOf ?? neverAsked);
-  const [change, setChange] = useState<NodeChange | null>(null);
+  const openDialog = useDialog();
+  const show = (change: NodeChange): void =>
+    openDialog((close) => <NodeChangeDialog change={change} onChange={(next) => (next ? show(next) : close())} />);
   const list = useNodeList();
   const mayManage = usePermission("node.manage") && !list?.inKubernetes;
   // On a single machine, moving a server gains nothing.
   const hasHosts = Boolean(list?.joinAddress);
-  const open = mayManage && hasHosts ? setChange : undefined;
+  const open = mayManage && hasHosts ? show : undefined;
   return (
     <>
       <PageHeader
@@ -57,9 +60,9 @@ export function NodesPanel() {
             <span className="text-ink-faint text-xs">{asOf !== undefined && <AsOf iso={asOf} />}</span>
             {open && <Button onClick={() => open({ kind: "move" })}>Rebalance…</Button>}
             {mayManage && (
-              <Button look="primary" onClick={() => setChange({ kind: "invite" })}>
+              <DialogButton look="primary" action="node" dialog={(close) => <InviteDialog onClose={close} />}>
                 Add node…
-              </Button>
+              </DialogButton>
             )}
           </>
         }
@@ -85,7 +88,6 @@ export function NodesPanel() {
       <div className="mt-6 max-w-md">
         <CommandLine command="npx redoubt status" />
       </div>
-      {change && <NodeChangeDialog change={change} onChange={setChange} />}
     </>
   );
 }

@@ -1,14 +1,13 @@
 "use client";
 /** All servers, and their rejuvenation. A process's age bounds how long an intruder could have hidden in it. */
-import { useState } from "react";
 import type { ClusterServer, NodeDetail } from "@/live/types";
-import { Button } from "@/ui/button";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { Section } from "@/ui/page";
 import { LongActions } from "../shell/long-actions";
 import { usePermission } from "../shell/use-permission";
 import { LastRound } from "./last-round";
 import { RenewDialog } from "./renew-dialog";
-import { ServerActions } from "./server-actions";
+import { isFailing, ServerActions } from "./server-actions";
 import { ServersTable } from "./servers-table";
 
 export function Servers({
@@ -21,21 +20,22 @@ export function Servers({
   className: string;
 }) {
   const mayRenew = usePermission("server.renew");
-  /** Server names; empty means all. */
-  const [renewing, setRenewing] = useState<readonly string[] | null>(null);
+  const mayAct = usePermission("server.end") || mayRenew;
   const actionsOf = (server: ClusterServer) =>
-    server.stopped ? (
+    server.stopped || isFailing(server) ? (
       <ServerActions server={server} size="sm" />
     ) : (
-      <Button
-        size="sm"
-        look="ghost"
-        className="h-6!"
-        aria-label={`Rejuvenate ${server.name}`}
-        onClick={() => setRenewing([server.name])}
-      >
-        Rejuvenate…
-      </Button>
+      mayRenew && (
+        <DialogButton
+          size="sm"
+          look="ghost"
+          className="h-6!"
+          aria-label={`Rejuvenate ${server.name}`}
+          dialog={(close) => <RenewDialog servers={[server.name]} onClose={close} />}
+        >
+          Rejuvenate…
+        </DialogButton>
+      )
     );
   return (
     <Section
@@ -44,19 +44,18 @@ export function Servers({
       className={className}
       aside={
         mayRenew && (
-          <Button size="sm" onClick={() => setRenewing([])}>
+          <DialogButton size="sm" action="rejuvenate" dialog={(close) => <RenewDialog servers={[]} onClose={close} />}>
             Rejuvenate all…
-          </Button>
+          </DialogButton>
         )
       }
     >
       <LongActions kind="rejuvenation" />
       <LastRound />
-      <ServersTable nodes={nodes} stale={stale} actionsOf={mayRenew ? actionsOf : undefined} />
+      <ServersTable nodes={nodes} stale={stale} actionsOf={mayAct ? actionsOf : undefined} />
       <p className="mt-1.5 text-ink-faint text-xs">
         Rejuvenation replaces a process by a clean one, so an undetected intruder stays no longer than the process.
       </p>
-      {renewing !== null && <RenewDialog servers={renewing} onClose={() => setRenewing(null)} />}
     </Section>
   );
 }

@@ -1,5 +1,5 @@
 "use client";
-/** The buttons that add, replace and remove nodes. Their dialogs belong to the page, because a row may disappear meanwhile. */
+/** The buttons that add, replace and remove nodes. */
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { InviteDialog, type LostNode } from "./invite-dialog";

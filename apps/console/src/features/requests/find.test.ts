@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { matchNames, type Named, onlyMatch, wantedBy } from "./find.ts";
+import { chipLabel } from "../overview/topology/chip-label.ts";
+import { matchNames, type Named, wantedBy } from "./find.ts";
 
 const id = "ab12cd".padEnd(64, "0");
 
@@ -13,13 +14,6 @@ test.each(["", "ab12", "<img>", "../etc", "zzzzzz"])("%s is no guess but a quest
   expect(wantedBy(typed).kind).toBe("unclear");
 });
 
-test("a prefix finds a request only if it is unique", () => {
-  const other = "ab12ce".padEnd(64, "0");
-  expect(onlyMatch("ab12cd", [{ requestId: id }, { requestId: id }, { requestId: null }])).toEqual({ requestId: id });
-  expect(onlyMatch("ab12c", [{ requestId: id }, { requestId: other }])).toHaveProperty("sentence");
-  expect(onlyMatch("ffffff", [{ requestId: id }])).toHaveProperty("sentence");
-});
-
 test("an exact name wins over longer ones, and a kind distinguishes equal names", () => {
   const all: Named[] = [
     { kind: "node", name: "node-1" },
@@ -31,4 +25,22 @@ test("an exact name wins over longer ones, and a kind distinguishes equal names"
   expect(matchNames("node-1", all)).toEqual([all[0], all[2]]);
   expect(matchNames("client node-1", all)).toEqual([all[2]]);
   expect(matchNames("", all)).toEqual([]);
+});
+
+test.each([
+  ["replica 1", "state-replica-1"],
+  ["State replica 1", "state-replica-1"],
+  ["server replica 10", "state-replica-10"],
+  ["execution 1", "execution-server-1"],
+  ["test 1", "acceptance-test-server-1"],
+  ["node 1", "node-1"],
+])("%j, as a page spells it, finds %s", (typed, name) => {
+  const servers = (["state-replica", "execution-server", "acceptance-test-server"] as const).flatMap((component) =>
+    [1, 10].map((number) => ({ name: `${component}-${number}`, component })),
+  );
+  const all: Named[] = [
+    ...["node-1", "node-10"].map((each): Named => ({ kind: "node", name: each })),
+    ...servers.map((server): Named => ({ kind: "server", name: server.name, label: chipLabel(server) })),
+  ];
+  expect(matchNames(typed, all).map((each) => each.name)).toEqual([name]);
 });

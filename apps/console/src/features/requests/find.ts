@@ -22,29 +22,25 @@ export function wantedBy(typed: string): Wanted {
   };
 }
 
-/** The only one of the given requests with this prefix. */
-export function onlyMatch(
-  digits: string,
-  entries: readonly { readonly requestId: string | null }[],
-): { requestId: string } | { sentence: string } {
-  const ids = new Set(entries.flatMap(({ requestId }) => (requestId?.startsWith(digits) ? [requestId] : [])));
-  const [first, ...others] = ids;
-  if (first === undefined) return { sentence: `No recent request ID starts with ${digits}; use the full ID.` };
-  return others.length === 0
-    ? { requestId: first }
-    : { sentence: `Several request IDs start with ${digits}; enter more digits.` };
-}
-
 export interface Named {
   readonly kind: "node" | "server" | "client";
   readonly name: string;
+  /** As the picture spells it. */
+  readonly label?: string;
 }
 
-/** The exact name if there is one, else all names that contain the text. "client x" looks only at that kind. */
+const hyphenated = (text: string): string => text.trim().toLowerCase().replace(/\s+/g, "-");
+
+/**
+ * The exact name or label if there is one, else all names that contain the text. A space stands for a hyphen, and
+ * "client x" looks only at that kind.
+ */
 export function matchNames(typed: string, all: readonly Named[]): Named[] {
-  const [, kind, text = ""] = /^(?:(node|server|client)\s+)?(.*)$/s.exec(typed.trim().toLowerCase()) ?? [];
-  const partial =
-    text === "" ? [] : all.filter((each) => (kind ?? each.kind) === each.kind && each.name.includes(text));
-  const exact = partial.filter(({ name }) => name === text);
-  return exact.length > 0 ? exact : partial;
+  const [, kind, rest = ""] = /^(?:(node|server|client)\s+)?(.*)$/s.exec(typed.trim().toLowerCase()) ?? [];
+  const [whole, text] = [hyphenated(typed), hyphenated(rest)];
+  const candidates = text === "" ? [] : all.filter((each) => (kind ?? each.kind) === each.kind);
+  const exact = candidates.filter(({ name, label = name }) =>
+    [name, hyphenated(label)].some((spelling) => spelling === text || spelling === whole),
+  );
+  return exact.length > 0 ? exact : candidates.filter(({ name }) => name.includes(text));
 }

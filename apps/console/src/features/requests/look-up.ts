@@ -1,13 +1,14 @@
 /** Resolves a search to a page. Loaded on the first search. */
 import type { QueryClient } from "@tanstack/react-query";
+import { problemOf } from "@/live/problem";
 import type { useTRPC, useTRPCClient } from "@/live/trpc";
 import { findEndUsers } from "../end-users/search";
-import { matchNames, type Named, onlyMatch, wantedBy } from "./find";
+import { chipLabel } from "../overview/topology/chip-label";
+import { matchNames, type Named, wantedBy } from "./find";
 
 type Trpc = ReturnType<typeof useTRPC>;
 type Found = { address: string } | { sentence: string };
 
-const requestsSearched = 500;
 const namesListed = 5;
 
 export async function lookUp(
@@ -41,16 +42,15 @@ async function inCluster(typed: string, trpc: Trpc, queryClient: QueryClient): P
     return { sentence: `Several names match: ${listed.join(", ")}${matches.length > namesListed ? ", …" : "."}` };
   }
   if (wanted.kind === "unclear") return wanted;
-  const pages = await Promise.all(
-    (["L3", "L2", "L1"] as const).map((log) =>
-      queryClient.fetchQuery({ ...trpc.requests.log.queryOptions({ log, limit: requestsSearched }), staleTime: 0 }),
-    ),
-  );
-  const found = onlyMatch(
-    wanted.beginning,
-    pages.flatMap(({ entries }) => entries),
-  );
-  return "requestId" in found ? { address: `/requests/${found.requestId}` } : found;
+  const options = trpc.requests.find.queryOptions({ idPrefix: wanted.beginning });
+  try {
+    return {
+      address: `/requests/${(await queryClient.fetchQuery({ ...options, staleTime: 0, retry: false })).requestId}`,
+    };
+  } catch (error) {
+    // The digits may still be an end user's name.
+    return { sentence: problemOf(error).sentence };
+  }
 }
 
 async function allNames(trpc: Trpc, queryClient: QueryClient): Promise<Named[]> {
@@ -61,7 +61,9 @@ async function allNames(trpc: Trpc, queryClient: QueryClient): Promise<Named[]> 
   ]);
   return [
     ...nodes.map(({ name }): Named => ({ kind: "node", name })),
-    ...nodes.flatMap(({ servers }) => servers.map(({ name }): Named => ({ kind: "server", name }))),
+    ...nodes.flatMap(({ servers }) =>
+      servers.map((server): Named => ({ kind: "server", name: server.name, label: chipLabel(server) })),
+    ),
     ...clients.map(({ client }): Named => ({ kind: "client", name: client })),
   ];
 }

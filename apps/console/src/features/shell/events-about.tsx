@@ -22,7 +22,7 @@ export function EventsAbout({ kind, name }: { kind: "node" | "server" | "client"
       id="events"
       title="Events"
       aside={
-        <Link href={`/incidents?${new URLSearchParams({ subject: name })}`} className="underline underline-offset-2">
+        <Link href={`/incidents?subject=${encodeURIComponent(name)}`} className="underline underline-offset-2">
           Incidents of {name}
         </Link>
       }

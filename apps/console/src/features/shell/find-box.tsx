@@ -75,6 +75,7 @@ export function FindBox() {
   useShortcut(input);
   const isOpen = hasFocus && typed.trim() !== "" && fault === null;
   const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key === "Enter" && !event.nativeEvent.isComposing) void choose(active);
     if (event.key === "Escape") input.current?.blur();
     if (event.key !== "ArrowDown" && event.key !== "ArrowUp") return;
     event.preventDefault();
@@ -82,48 +83,42 @@ export function FindBox() {
   };
   return (
     <search className="relative min-w-0 max-w-sm flex-1">
-      <form
-        onSubmit={(event) => {
-          event.preventDefault();
-          void choose(active);
+      <Search aria-hidden className="pointer-events-none absolute top-2 left-2.5 size-3.5 text-ink-faint" />
+      <input
+        ref={input}
+        type="search"
+        enterKeyHint="search"
+        autoComplete="off"
+        aria-label="Search"
+        aria-autocomplete="list"
+        aria-controls={isOpen ? id : undefined}
+        aria-activedescendant={isOpen ? `${id}-${active}` : undefined}
+        aria-describedby={fault === null ? undefined : id}
+        aria-invalid={fault === null ? undefined : true}
+        placeholder="Page, action, request, object or name"
+        value={typed}
+        onChange={(event) => {
+          setTyped(event.target.value);
+          setActive(0);
+          clear();
         }}
+        onKeyDown={onKeyDown}
+        onFocus={() => {
+          setFocus(true);
+          prepare();
+        }}
+        onBlur={() => {
+          setFocus(false);
+          clear();
+        }}
+        className="peer h-[30px] w-full rounded-md border border-line bg-surface pr-2 pl-8 md:pr-8 text-ellipsis text-ink text-xs placeholder:text-ink-faint hover:border-line-strong aria-invalid:border-bad"
+      />
+      <kbd
+        aria-hidden
+        className="pointer-events-none absolute top-[6px] right-2 rounded-sm border border-line px-1.5 text-2xs text-ink-faint peer-focus:hidden max-md:hidden"
       >
-        <Search aria-hidden className="pointer-events-none absolute top-2 left-2.5 size-3.5 text-ink-faint" />
-        <input
-          ref={input}
-          type="search"
-          autoComplete="off"
-          aria-label="Search"
-          aria-autocomplete="list"
-          aria-controls={isOpen ? id : undefined}
-          aria-activedescendant={isOpen ? `${id}-${active}` : undefined}
-          aria-describedby={fault === null ? undefined : id}
-          aria-invalid={fault === null ? undefined : true}
-          placeholder="Page, action, request, object or name"
-          value={typed}
-          onChange={(event) => {
-            setTyped(event.target.value);
-            setActive(0);
-            clear();
-          }}
-          onKeyDown={onKeyDown}
-          onFocus={() => {
-            setFocus(true);
-            prepare();
-          }}
-          onBlur={() => {
-            setFocus(false);
-            clear();
-          }}
-          className="peer h-[30px] w-full rounded-md border border-line bg-surface pr-2 pl-8 md:pr-8 text-ellipsis text-ink text-xs placeholder:text-ink-faint hover:border-line-strong aria-invalid:border-bad"
-        />
-        <kbd
-          aria-hidden
-          className="pointer-events-none absolute top-[6px] right-2 rounded-sm border border-line px-1.5 text-2xs text-ink-faint peer-focus:hidden max-md:hidden"
-        >
-          /
-        </kbd>
-      </form>
+        /
+      </kbd>
       {isOpen && <Choices id={id} choices={choices} active={active} onPoint={setActive} />}
       {fault !== null && (
         <p id={id} role="alert" className={classes(popup, "px-3 py-2 text-xs")}>

@@ -29,16 +29,15 @@ const CONFIRM_TIMEOUT_MS = 6_000;
 const CONFIRM_RETRY_MS = 100;
 
 const WEIGHT = "expected a number from 0.01 to 100";
-function whole(max: number) {
-  const expected = `expected a whole number from 1 to ${max}`;
-  return z.int(expected).min(1, expected).max(max, expected);
-}
+const LIMIT = "expected a whole number from 1 to 100000";
 
 export const loadPolicySchema = z.object({
   scope: z.enum(loadScopes, `expected one of ${loadScopes.join(", ")}`),
   name: z.string().min(1, "expected a name").max(200, "expected at most 200 characters"),
   weight: z.number(WEIGHT).min(0.01, WEIGHT).max(100, WEIGHT).optional(),
-  rate: z.object({ limit: whole(100_000), seconds: whole(86_400) }).optional(),
+  rate: z
+    .object({ limit: z.int(LIMIT).min(1, LIMIT).max(100_000, LIMIT), seconds: z.int().min(1).max(86_400) })
+    .optional(),
 });
 
 type Subject = Pick<LoadPolicy, "scope" | "name">;

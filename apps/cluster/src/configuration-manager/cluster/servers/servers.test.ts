@@ -49,6 +49,26 @@ test("a second stop is refused while the first server is still shutting down", a
   expect(end).not.toHaveBeenCalled();
 });
 
+test.each([
+  [["down", "up", "up"], "stopped"],
+  [["starting", "up", "up"], "stopped"],
+  [["up", "down", "up"], "refused"],
+  [["starting", "down", "up"], "refused"],
+])("the first of the replicas %j is %s", async (states, outcome) => {
+  const component = "state-replica";
+  const views = states.map((state, index) => ({ server: `state-replica-${index + 1}`, component, state }));
+  const isSound = ({ state }: { state: string }) => state === "up";
+  const live = views.filter(isSound).length;
+  const servers = new Servers({
+    membership: { find: (server: string) => ({ server, component }), end: () => undefined },
+    registry: { of: () => views, isSound },
+    degrees: { statusOf: () => ({ live, quorum: 2, faultsToleratedNow: 0, faultsToleratedByDesign: 1 }) },
+    admission: { historyObstacle: () => undefined },
+  } as unknown as ConstructorParameters<typeof Servers>[0]);
+  const stop = servers.end({ server: "state-replica-1", kill: false, force: false }, actor);
+  expect(await stop.then(() => "stopped").catch(({ code }: { code: string }) => code)).toBe(outcome);
+});
+
 const FILLING = "state-master-4 is still filling its database";
 
 test("a stop waits for a copy of the history that is about to end", async () => {

@@ -32,6 +32,7 @@ beforeEach(async () => {
     archives: new ArchiveIndex({ folder: folder.path, nodes: { all: [] } } as unknown as ArchiveIndexParts),
     database: { answering: (work) => work(store) },
     registry: {
+      isSound: ({ state }: ServerView) => state === "up",
       server: (name) => servers.find(({ server }) => server === name),
       of: (component) => servers.filter((each) => each.component === component),
     },

@@ -34,7 +34,7 @@ export const newArchiveId = (server: ServerName): string =>
 export interface IsolationParts {
   readonly archives: ArchiveIndex;
   readonly database: Pick<ManagerDatabase, "answering">;
-  readonly registry: Pick<Registry, "server" | "of">;
+  readonly registry: Pick<Registry, "server" | "of" | "isSound">;
   readonly degrees: Pick<Degrees, "statusOf">;
   readonly incidents: Pick<Incidents, "report" | "close">;
   /** Fences the process. With an archive it is frozen and captured; otherwise it is killed immediately. */

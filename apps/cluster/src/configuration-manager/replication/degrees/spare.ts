@@ -9,7 +9,7 @@ const READY_LIMIT_MS = 15_000;
 const POLL_MS = 250;
 
 export interface SpareParts {
-  readonly registry: Pick<Registry, "of">;
+  readonly registry: Pick<Registry, "of" | "isSound">;
   readonly degrees: Pick<Degrees, "statusOf">;
   /** Why the target's copy of the history is still needed. */
   readonly historyObstacle?: () => string | undefined;
@@ -20,9 +20,12 @@ type Target = Pick<ServerView, "server" | "component">;
 const unreadyOf = ({ registry }: SpareParts, { component }: Target): ServerView[] =>
   registry.of(component).filter((view) => isLive(view) && view.unready !== undefined);
 
-/** The faults that the group tolerates. The target itself need not be ready, since it is about to go. */
+/** The faults that the group tolerates, the target's among them. A target that has failed already is no further fault. */
 export function toleratedWith(parts: SpareParts, target: Target): number {
   const { faultsToleratedNow, faultsToleratedByDesign, live, quorum } = parts.degrees.statusOf(target.component);
+  const group = parts.registry.of(target.component);
+  if (group.some((view) => view.server === target.server && !isLive(view)))
+    return group.filter((view) => parts.registry.isSound(view)).length + 1 - quorum;
   const unready = unreadyOf(parts, target);
   if (!unready.some(({ server }) => server === target.server)) return faultsToleratedNow;
   return Math.min(faultsToleratedByDesign, faultsToleratedNow + 1, live - unready.length + 1 - quorum);

@@ -1,5 +1,5 @@
 /** One server in the picture: its state, what a plan would do with it, and the progress of its copy. */
-import { describeTask, type FeedComponent, type TaskProgress, taskTitle, timeLeftClause } from "@redoubt/shared";
+import { describeTask, type TaskProgress, taskTitle, timeLeftClause } from "@redoubt/shared";
 import { Minus, Plus } from "lucide-react";
 import Link from "next/link";
 import { serverStateTones } from "@/features/nodes/node-tones";
@@ -9,16 +9,8 @@ import { classes } from "@/ui/classes";
 import { ProgressBar } from "@/ui/progress";
 import { ToneIcon } from "@/ui/status";
 import type { Tone } from "@/ui/tone";
+import { chipLabel } from "./chip-label";
 import type { DrawnServer } from "./layout";
-
-const shortNames: Record<FeedComponent, string> = {
-  "traffic-regulator": "regulator",
-  "execution-server": "execution",
-  "state-replica": "replica",
-  "acceptance-test-server": "test",
-  "state-master": "master",
-  "configuration-manager": "manager",
-};
 
 const taskWords: Record<TaskProgress["task"], string> = {
   replay: "replaying",
@@ -55,9 +47,9 @@ function lookOf({ status, planned, task }: DrawnServer, stale: boolean): { tone:
 }
 
 export function ServerChip({ server, stale }: { server: DrawnServer; stale: boolean }) {
-  const { name, component, status, planned, task } = server;
+  const { name, status, planned, task } = server;
   const { tone, note } = lookOf(server, stale);
-  const label = `${shortNames[component]} ${name.slice(name.lastIndexOf("-") + 1)}`;
+  const label = chipLabel(server);
   const Sign = planned === "added" ? Plus : Minus;
   return (
     <li
