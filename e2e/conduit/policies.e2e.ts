@@ -83,7 +83,7 @@ const repaired = check("the history shows who used the hole, and a repair undoes
 });
 
 const stopped = check(
-  "20 exploits a second get 403 during the trial, and cost nobody anything",
+  "20 exploits a second are refused during the trial, and cost nobody anything",
   [repaired],
   async () => {
     const { ada, eve, slug } = await exploited();
@@ -107,7 +107,7 @@ const stopped = check(
     const statusesOf = async (sent: typeof honest) => [
       ...new Set((await Promise.all(sent)).map(({ status }) => status)),
     ];
-    expect([await statusesOf(exploits), await statusesOf(honest)]).toEqual([[403], [200]]);
+    expect([await statusesOf(exploits), await statusesOf(honest)]).toEqual([[404, 403], [200]]);
     expect(await bodyOf(slug)).toBe("Original");
     expect((await cluster.redoubt("app", "versions")).current).toBe(current);
     const costs = ["server.discarded", "host.blocked", "breaker.changed", "signature.learned"];
@@ -118,13 +118,16 @@ const stopped = check(
 
 check("a review names the policy, the caller and the object", [stopped], async () => {
   const listed: Json[] = await cluster.quarantine();
-  for (const [operation, rule] of [
-    ["update-article", /user:\w+ may not change article\/\w+ \(policy article.change\)/],
-    ["profile", /user:\w+ may not read user\/\w+ \(policy user.read\)/],
-  ] as const) {
-    const { requestId } = listed.find((each) => each.operation === operation) ?? {};
-    const shown = JSON.stringify(await cluster.redoubt("quarantine", "show", requestId));
-    expect(shown).toMatch(rule);
-    expect(shown).toContain('"finding":"violation"');
-  }
+  const { requestId } = listed.find(({ operation }) => operation === "update-article") ?? {};
+  const shown = JSON.stringify(await cluster.redoubt("quarantine", "show", requestId));
+  expect(shown).toMatch(/user:\w+ may not change article\/\w+ \(policy article.change\)/);
+  expect(shown).toContain('"finding":"violation"');
+});
+
+check("requests for an unreadable profile are counted, and not quarantined", [stopped], async () => {
+  const total = Math.ceil((EXPLOITS_PER_SECOND * ATTACK_SECONDS) / 5);
+  await expect
+    .poll(async () => (await cluster.redoubt("request", "conflicts")).counts)
+    .toContainEqual(expect.objectContaining({ operation: "profile", kind: "unreadable", objectType: "user", total }));
+  expect((await cluster.quarantine()).map(({ operation }: Json) => operation)).not.toContain("profile");
 });

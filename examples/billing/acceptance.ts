@@ -52,6 +52,12 @@ export default defineAcceptance<typeof contract>({
       },
     },
   },
+  $effects: {
+    charge({ payload, before, after }) {
+      const [old, next] = [before, after].map((objects) => objects.get(`invoice/${payload.invoice}`));
+      return old?.status === "open" && next?.status === "charging" && payload.amount === old.amount;
+    },
+  },
   register: {
     change: ({ input, newId }) => ({ [`user/${newId()}`]: { id: newId(), email: input.email } }),
     reply: ({ after, newId }) => after.getOrThrow(`user/${newId()}`),

@@ -83,6 +83,10 @@ export default defineAcceptance<Conduit>({
       delete: ({ value, user, dataAfter }) => value.author === user || dataAfter.article === null,
     },
   },
+  $effects: {
+    purge: ({ caller, payload, after }) =>
+      caller === "schedule:purge" || after.get(`article/${payload.article}`) === null,
+  },
   $across: { "favorites-counted": counts("favorite", { in: "article/{article}", field: "favoritesCount" }) },
 
   register: {

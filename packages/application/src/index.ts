@@ -97,6 +97,7 @@ export { hasPolicies, withPolicies } from "./policies/prepare-policies.ts";
 export { type Unchecked, withoutSecondCheck } from "./policies/second-checks.ts";
 export {
   POLICY_ACTIONS,
+  type EffectRuleView,
   type PolicyCaller,
   type PolicyView,
   type PolicyViewOf,

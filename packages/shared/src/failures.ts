@@ -30,7 +30,7 @@ export const POLICY_CHECK = "policy";
 /** The operation's own code let in what a policy forbids. Testers verify the detail of such a failure too. */
 export const isViolation = (failure: Failure): boolean => failure.kind === "bug" && failure.check === POLICY_CHECK;
 
-/** A request that passed only because a policy is not enforced yet. */
+/** A request that passed only because a policy is not enforced yet, or else the latest of those in `unreadable`. */
 export interface PolicyReport {
   /** `type.action` */
   readonly rule: string;
@@ -38,7 +38,13 @@ export interface PolicyReport {
   readonly applicationVersion: string;
   readonly requestId: string;
   readonly detail: string;
+  /** Requests that were refused as if an object were absent. Several testers see each, so the manager counts their IDs. */
+  readonly unreadable?: { readonly ids: readonly string[]; readonly caller: string } | undefined;
 }
+
+/** Requests for unreadable objects that one tester reports at a time, about every second. @limit Administration */
+export const UNREADABLE_IDS_MAX = 1_000;
+export const UNREADABLE_ID_DIGITS = 12;
 
 /** Rules in one health report. */
 export const POLICY_REPORTS_MAX = 32;

@@ -18,21 +18,13 @@ import {
   type StoredRead,
 } from "@redoubt/application";
 import type { AcceptanceTestEffect, AcceptanceTestedInput, DerivedInput, DeriveEffect } from "@redoubt/protocol";
-import {
-  type Batch,
-  type Decision,
-  FAILURE_DETAIL_MAX,
-  isDryRunId,
-  POLICY_REPORTS_MAX,
-  type PolicyReport,
-  trimOldest,
-  type Verdict,
-} from "@redoubt/shared";
+import { type Batch, type Decision, isDryRunId, type PolicyReport, type Verdict } from "@redoubt/shared";
 import { type LoadedApplication, sha256 } from "../applications/load-application.ts";
 import { parsedRecordOf } from "../applications/parsing/parsed-objects.ts";
 import type { ServedApplications } from "../server-base/served-applications.ts";
 import { type AcceptanceWorker, createAcceptanceWorker } from "../workers/index.ts";
 import { type ConfidentialStorage, ConfidentialTexts } from "./confidential-texts.ts";
+import { PolicyReports } from "./policy-reports.ts";
 
 export interface AcceptanceTesting {
   readonly test: (effect: AcceptanceTestEffect) => void;
@@ -47,7 +39,7 @@ export interface AcceptanceTesting {
   readonly versions: () => readonly string[];
   /** Tests started by this process. */
   readonly started: () => number;
-  /** The latest violation of each policy rule that only reports, since the last call. */
+  /** What policies have found in requests that passed, since the last call. */
   readonly takePolicyReports: () => readonly PolicyReport[];
   readonly close: () => Promise<void>;
 }
@@ -64,7 +56,7 @@ export function createAcceptanceTesting(
   const confidential = new ConfidentialTexts(merged, storage);
   const replies = new ReplyWatch(confidential.find);
   const workers = new Map<string, AcceptanceWorker>();
-  const reports = new Map<string, PolicyReport>();
+  const reports = new PolicyReports();
   const workerOf = (version: string): AcceptanceWorker | undefined => {
     const known = workers.get(version);
     const application = applications.of(version);
@@ -72,17 +64,8 @@ export function createAcceptanceTesting(
     const worker = createAcceptanceWorker({
       application,
       onVerdict: (test, verdict) => onTested({ kind: "tested", test, verdict }),
-      onReported({ operation, requestId }, { rule, detail }) {
-        if (requestId === undefined || isDryRunId(requestId)) return;
-        reports.set(rule, {
-          rule,
-          operation,
-          applicationVersion: version,
-          requestId,
-          detail: detail.slice(0, FAILURE_DETAIL_MAX),
-        });
-        trimOldest(reports, POLICY_REPORTS_MAX);
-      },
+      onReported: (stored, violation) => reports.addViolation(stored, violation),
+      onUnreadable: (stored, type) => reports.addUnreadable(stored, type),
     });
     workers.set(version, worker);
     return worker;
@@ -131,11 +114,7 @@ export function createAcceptanceTesting(
     decided: (decisions) => confidential.decided(decisions),
     confidential,
     versions: () => [...workers.keys()],
-    takePolicyReports() {
-      const taken = [...reports.values()];
-      reports.clear();
-      return taken;
-    },
+    takePolicyReports: () => reports.take(),
     async close() {
       isClosed = true;
       await Promise.all([...workers.values()].map((worker) => worker.close()));

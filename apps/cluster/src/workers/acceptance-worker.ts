@@ -29,6 +29,8 @@ export interface AcceptanceWorkerOptions {
   readonly onVerdict: (id: string, verdict: Verdict) => void;
   /** A test or a derived read has passed only because a policy is not enforced. */
   readonly onReported?: (stored: StoredRecord & { readonly requestId?: string }, violation: Violation) => void;
+  /** A refusal has counted an object of this type as absent, because its caller may not read it. */
+  readonly onUnreadable?: (stored: StoredRecord & { readonly requestId?: string }, type: string) => void;
   /** The timeout of one test, excluding time that its thread waits for a CPU; default 500. */
   readonly timeLimitMs?: number;
   readonly memoryMegabytes?: number;
@@ -224,6 +226,7 @@ class AcceptanceThread implements AcceptanceWorker {
       const outcome = outcomes[index];
       if (!outcome) continue;
       if (outcome.pass && outcome.reported) this.#options.onReported?.(stored, outcome.reported);
+      if (outcome.pass && outcome.unreadable) this.#options.onUnreadable?.(stored, outcome.unreadable);
       if (onDerived) {
         onDerived(derivedOutcomeOf(outcome as ReadOutcome));
         continue;

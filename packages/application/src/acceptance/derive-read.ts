@@ -10,14 +10,15 @@ import type { Scope } from "../data/scope.ts";
 import type { OperationResult } from "../execution/operation-steps.ts";
 import { checkPolicies } from "../policies/check-policies.ts";
 import { exposedView } from "../policies/exposure.ts";
-import type { Violation } from "../policies/types.ts";
+import type { PolicyNotes } from "../policies/types.ts";
+import { dueRefusal } from "../preconditions/due-refusal.ts";
 import { normalizedInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
 import { accountRequestOf, withAccount } from "../users/credentials.ts";
 import { viewOf } from "./acceptance-view.ts";
 import { inCurrentSchemas } from "./current-schemas.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
-import { derivedRefusal, givenReply } from "./derived.ts";
+import { givenReply } from "./derived.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
 import type { AcceptanceRecord } from "./record.ts";
 import type { AcceptanceHelpers } from "./run-acceptance.ts";
@@ -31,8 +32,7 @@ export interface StoredRead extends Omit<StoredRecord, "writes" | "accesses" | "
 
 /** `text` is the canonical JSON of {status, body}. */
 export type ReadOutcome =
-  | { readonly pass: true; readonly text: string; readonly reported?: Violation | undefined }
-  | ({ readonly pass: false } & CheckFailure);
+  ({ readonly pass: true; readonly text: string } & PolicyNotes) | ({ readonly pass: false } & CheckFailure);
 
 const isDerivedRead = (operation: OperationContract | undefined): operation is OperationContract =>
   operation?.derived === true && operation.readOnly;
@@ -54,16 +54,12 @@ export function deriveRead(
     try {
       const record = recordOfStored(application.contract, { ...read, writes: [], reply: '{"status":200}' }, parse);
       if (!record) throw new Error("the input or the state is not JSON");
-      let reported: Violation | undefined;
-      const reply = replyOf(application, record, read, (violation) => {
-        reported = violation;
-      });
+      const notes: PolicyNotes = {};
+      const reply = replyOf(application, record, read, notes);
       if ("check" in reply) return { pass: false, check: reply.check, detail: reply.detail };
       const text = canonicalJson(reply);
       const excess = excessOf({ input: "", reply: text, writes: [] });
-      return excess === undefined
-        ? { pass: true, text, ...(reported && { reported }) }
-        : { pass: false, check: "oversize", detail: excess };
+      return excess === undefined ? { pass: true, text, ...notes } : { pass: false, check: "oversize", detail: excess };
     } catch (error) {
       const detail =
         error instanceof Error
@@ -80,7 +76,7 @@ function replyOf(
   application: AcceptanceApplication,
   stored: AcceptanceRecord,
   scope: Pick<Scope, "results" | "policy">,
-  onReported: (violation: Violation) => void,
+  notes: PolicyNotes,
 ): OperationResult["reply"] | CheckFailure {
   const { contract, routines, policies } = application;
   const { results, policy } = scope;
@@ -93,10 +89,12 @@ function replyOf(
     : all;
   const routine = routines.get(operation.name);
   const view = viewOf(record, results);
-  const refusal = derivedRefusal(operation, routine, view);
-  const problem = refusal === undefined ? undefined : refusalProblem(contract, operation, refusal);
+  const request = { contract, policies, record, scope, lookedUp: all.reads };
+  const due = dueRefusal(operation, routine, request);
+  if (due?.unreadable) notes.unreadable = due.unreadable;
+  const problem = due && refusalProblem(contract, operation, due.refusal);
   if (problem) return { status: problem.status, body: problem };
-  const denied = checkPolicies({ contract, policies, record, scope, lookedUp: all.reads, onReported });
+  const denied = checkPolicies({ ...request, notes });
   if (denied) return denied;
   const given = givenReply(routine, exposedView(scope, view));
   const reader = readersOf(contract).output(operation.name);

@@ -59,5 +59,7 @@ export type AcceptanceOutcome =
       readonly determined?: readonly string[];
       /** It violates a policy that only reports. */
       readonly reported?: Violation;
+      /** It was refused as if an object of this type were absent, because its caller may not read it. */
+      readonly unreadable?: string;
     }
   | { readonly pass: false; readonly check: string; readonly detail: string };

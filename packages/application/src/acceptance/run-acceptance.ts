@@ -19,7 +19,8 @@ import type { Scope } from "../data/scope.ts";
 import { acceptWithEffects } from "../effects/judge-effects.ts";
 import { checkPastWrites, checkPolicies } from "../policies/check-policies.ts";
 import { exposedView } from "../policies/exposure.ts";
-import type { Violation } from "../policies/types.ts";
+import type { PolicyNotes } from "../policies/types.ts";
+import { type DueRefusal, dueRefusal } from "../preconditions/due-refusal.ts";
 import { determinedWrites } from "../privacy/determined.ts";
 import { findLeak } from "../privacy/find-leak.ts";
 import { normalizedInput } from "../rules/contract-readers.ts";
@@ -31,7 +32,7 @@ import { MissingEvidence, viewOf } from "./acceptance-view.ts";
 import type { FindConfidential } from "./confidentiality.ts";
 import { inCurrentSchemas, schemaFailure } from "./current-schemas.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
-import { derivedRefusal, derivedReply, derivesRefusals } from "./derived.ts";
+import { derivedReply } from "./derived.ts";
 import { jsonEqual } from "./json-values.ts";
 import { mismatchOf } from "./mismatch.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
@@ -62,11 +63,9 @@ export function runAcceptance(
   record: AcceptanceRecord,
   helpers: AcceptanceHelpers = {},
 ): AcceptanceOutcome {
-  let reported: Violation | undefined;
-  const failure = firstFailure(application, record, helpers, (violation) => {
-    reported = violation;
-  });
-  if (!failure) return reported ? { pass: true, reported } : { pass: true };
+  const notes: PolicyNotes = {};
+  const failure = firstFailure(application, record, helpers, notes);
+  if (!failure) return { pass: true, ...notes };
   const { check, detail, compared } = failure;
   return {
     pass: false,
@@ -79,7 +78,7 @@ function firstFailure(
   application: AcceptanceApplication,
   given: AcceptanceRecord,
   helpers: AcceptanceHelpers,
-  onReported: (violation: Violation) => void,
+  notes: PolicyNotes,
 ): CheckFailure | undefined {
   try {
     const written = schemaFailure(application, given);
@@ -97,17 +96,11 @@ function firstFailure(
       ? checkedScope(application, operation, given, record)
       : checkedTemplates(application, operation, record);
     if ("check" in change) return change;
-    const failure = record.reply.status === 200 ? checkSuccess(application, change) : checkRefusal(application, change);
+    const isSuccess = record.reply.status === 200;
+    const failure = isSuccess ? checkSuccess(application, change) : checkRefusal(application, change, notes);
     if (failure) return failure;
-    const checked = {
-      contract,
-      policies,
-      record: change.record,
-      scope: change.scope,
-      lookedUp: record.reads,
-      onReported,
-    };
-    const denied = record.reply.status === 200 && !record.isWanted ? checkPolicies(checked) : undefined;
+    const checked = { contract, policies, record: change.record, scope: change.scope, lookedUp: record.reads, notes };
+    const denied = isSuccess && !record.isWanted ? checkPolicies(checked) : undefined;
     return denied ?? checkLeaks(application, change, record, helpers);
   } catch (error) {
     if (error instanceof MissingEvidence) return { check: "missing-evidence", detail: error.message };
@@ -136,6 +129,8 @@ interface Change {
   readonly record: AcceptanceRecord;
   readonly results?: Scope["results"];
   readonly scope?: Scope;
+  /** All reads, with those that only policies see. */
+  readonly lookedUp?: AcceptanceRecord["reads"];
   /** Remembers the IDs that the scope has derived. */
   readonly id?: RequestFacts["id"];
 }
@@ -164,14 +159,19 @@ function checkedScope(
   // Rows that a query only compared are not the request's to see.
   const reads = normalized.reads.filter(({ object }) => scope.access.has(object));
   const record = { ...normalized, reads, writes: normalized.writes.filter(isOwn) };
-  return { operation, access: [...scope.access.values()], record, results: scope.results, scope, id: facts.id };
+  const [access, { results }] = [[...scope.access.values()], scope];
+  return { operation, access, record, results, scope, lookedUp: normalized.reads, id: facts.id };
 }
 
 /** The refusal that the previous state requires, where trusted code decides that. */
-function dueRefusal({ routines }: AcceptanceApplication, { operation, record, results }: Change): string | undefined {
-  if (!derivesRefusals(operation) || Object.keys(operation.refusals).length === 0) return undefined;
+function refusalOf(application: AcceptanceApplication, change: Change, hides: boolean): DueRefusal | undefined {
+  const { operation, record, scope, lookedUp = [], id } = change;
+  if (!scope || Object.keys(operation.refusals).length === 0) return undefined;
+  const { contract, routines } = application;
   const reads = [...record.reads, ...record.writes.map(({ object, before }) => ({ object, value: before }))];
-  return derivedRefusal(operation, routines.get(operation.name), viewOf({ ...record, reads, writes: [] }, results));
+  const policies = hides ? application.policies : undefined;
+  const request = { contract, policies, record: { ...record, reads, writes: [] }, scope, lookedUp, id };
+  return dueRefusal(operation, routines.get(operation.name), request);
 }
 
 /** The refusal that an invalid code requires. It goes before those of the application. */
@@ -229,7 +229,8 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
     (record.isPast || record.isWanted ? undefined : checkInvariants(application, record.writes)) ??
     checkCompleteness(operation, access, record);
   if (wrong) return wrong;
-  const due = dueRefusal(application, change);
+  // A past change that read what a newer policy hides is that policy's finding.
+  const due = refusalOf(application, change, !record.isPast)?.refusal;
   if (due !== undefined) return { check: "refusal-missed", detail: `${operation.name} must be refused as ${due}` };
   const routine = application.routines.get(operation.name);
   const view = viewOf(record, results, change.id);
@@ -250,7 +251,11 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
 }
 
 /** A refusal must write nothing, match the contract's text, and satisfy its predicate on the versions read (A37). */
-function checkRefusal(application: AcceptanceApplication, change: Change): CheckFailure | undefined {
+function checkRefusal(
+  application: AcceptanceApplication,
+  change: Change,
+  notes: PolicyNotes,
+): CheckFailure | undefined {
   const { operation, record, results } = change;
   const refusal = Object.keys(operation.refusals).find((name) =>
     jsonEqual(refusalProblem(application.contract, operation, name), record.reply.body),
@@ -265,8 +270,12 @@ function checkRefusal(application: AcceptanceApplication, change: Change): Check
     return { check: "refusal-with-writes", detail: `refused as ${refusal} but wrote ${record.writes[0]?.object}` };
   if (dueCodeRefusal(change) === refusal) return undefined;
   const predicate = application.routines.get(operation.name)?.refusals?.[refusal];
-  const due = dueRefusal(application, change);
-  if (operation.derived || due !== undefined ? due === refusal : predicate?.(viewOf(record, results)) === true)
-    return undefined;
+  const isJustified = (hides: boolean): boolean => {
+    const due = refusalOf(application, change, hides);
+    if (due?.unreadable && !record.isPast) notes.unreadable = due.unreadable;
+    return operation.derived || due ? due?.refusal === refusal : predicate?.(viewOf(record, results)) === true;
+  };
+  // A past refusal may be older than the policy.
+  if (isJustified(true) || (record.isPast && isJustified(false))) return undefined;
   return { check: "refusal-unproved", detail: `${refusal} is not justified by the versions read` };
 }

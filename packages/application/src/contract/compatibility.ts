@@ -76,7 +76,7 @@ export function compareContracts(
   compareHttp(before, after, isInUse, note);
   compareConflicts(before, after, note);
   compareLookups(before, after, problem);
-  compareEffects(before, after, problem, note);
+  compareEffects(before, after, { problem, consent, note });
   compareUsers(before, after, problem, note);
   const known = new Set(before.genesis.map(({ object }) => object));
   const added = after.genesis.filter(({ object }) => !known.has(object) && !isIndexObject(object));

@@ -266,6 +266,8 @@ export interface ContractJson {
   readonly across?: Readonly<Record<string, readonly string[]>>;
   /** Added by the bundler: by name, a digest of the text of each. */
   readonly acrossDigests?: Readonly<Record<string, string>>;
+  /** Added by the bundler: by effect, `all` or a digest of the text of its rule. */
+  readonly effectRules?: Readonly<Record<string, string>>;
   /** Added by the bundler, from the code of acceptance.ts and its helpers. */
   readonly acceptanceCode?: {
     /** Its strings and numbers, if a policy has to decide a count or a total. */

@@ -10,6 +10,7 @@ import { isReserved, typeOfObject } from "../data/names.ts";
 import { EFFECT_LIMITS } from "../effects/effect-contract.ts";
 import { rangeIndexesOf } from "../invariants/ranges.ts";
 import type { Transitions } from "../invariants/types.ts";
+import { openedEffects } from "../policies/effect-rules.ts";
 import { widerExposure } from "../policies/internal-fields.ts";
 import { POLICY_ACTIONS } from "../policies/types.ts";
 import { guardOf } from "../preconditions/compile-preconditions.ts";
@@ -34,6 +35,10 @@ const OPENINGS_OF_TYPE: Kinds<ObjectContract> = { policy: openedPolicy };
 
 const OF_CONTRACT: Kinds<ContractJson> = {
   $across: (from, to) => lostRules("invariant", from.acrossDigests, to.acrossDigests),
+  $effects: ({ effectRules: from = {} }, { effectRules: to }) =>
+    Object.entries(from)
+      .filter(([name, rule]) => rule !== "all" && ![rule, "all"].includes(at(to, name) ?? "all"))
+      .map(([name]) => lostRule("effect's rule", name, true)),
   users: ({ users: from }, { users: to }) =>
     from && to && to.tokenLifetimeSeconds > from.tokenLifetimeSeconds
       ? [`new tokens last ${to.tokenLifetimeSeconds} seconds instead of ${from.tokenLifetimeSeconds}`]
@@ -114,7 +119,11 @@ export function lostProtections(from: ContractJson, to: ContractJson): ContractP
 
 /** Both contracts are as they were bundled. */
 export const openings = (from: ContractJson, to: ContractJson): Consent[] =>
-  [...lostInEach(OPENINGS_OF_TYPE, "object", from.objects, to.objects), ...widerExposure(from, to)].map(consentTo);
+  [
+    ...lostInEach(OPENINGS_OF_TYPE, "object", from.objects, to.objects),
+    ...widerExposure(from, to),
+    ...openedEffects(from, to),
+  ].map(consentTo);
 
 const lostIn = <Part>(kinds: Kinds<Part>, where: string, from: Part, to: Part): ContractProblem[] =>
   Object.entries(kinds).flatMap(([field, lost]) => lost(from, to).map((message) => ({ where, field, message })));

@@ -5,6 +5,7 @@
  */
 import { unsafeQueries } from "../data/queries/unsafe-queries.ts";
 import { genesisCounterProblems } from "../invariants/counters.ts";
+import { missingEffectRules } from "../policies/effect-rules.ts";
 import { unnamedInternalFields } from "../policies/internal-fields.ts";
 import { missingPolicies } from "../policies/reach.ts";
 import { ruleEdits } from "../policies/rule-edits.ts";
@@ -14,6 +15,7 @@ import type { ContractJson } from "./contract-json.ts";
 const RULES: readonly ((contract: ContractJson) => ContractProblem[])[] = [
   missingPolicies,
   unnamedInternalFields,
+  missingEffectRules,
   ruleEdits,
   unsafeQueries,
   genesisCounterProblems,

@@ -327,7 +327,7 @@ function listedIn(input: unknown, { type }: Step): StepResult {
   return { kind: "many", objects: [...names].filter((object) => object.startsWith(`${type.type}/`)) };
 }
 
-function emptyResult(step: Step): StepResult {
+export function emptyResult(step: Step): StepResult {
   const { entry, template } = step;
   if (entry.distinct) return { kind: "values", values: [], next: null };
   if (!entry.query) return { kind: (template ? isMany(template) : findsMany(step)) ? "many" : "one", objects: [] };

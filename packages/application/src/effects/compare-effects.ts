@@ -4,14 +4,22 @@ import { narrowings } from "../contract/schema/schema-inclusion.ts";
 import { keyHeaderOf } from "./call-request.ts";
 
 type Report = (where: string, field: string, message: string) => void;
+type Reports = Readonly<Record<"problem" | "consent" | "note", Report>>;
 
-export function compareEffects(before: ContractJson, after: ContractJson, problem: Report, note: Report): void {
+const CHECK = 'first check that "redoubt effect list" shows none as pending or failed';
+
+export function compareEffects(before: ContractJson, after: ContractJson, { problem, consent, note }: Reports): void {
   for (const { name, kind, operation, payload, call } of Object.values(before.effects ?? {})) {
     const where = `effect ${name}`;
     const next = after.effects && Object.hasOwn(after.effects, name) ? after.effects[name] : undefined;
-    if (kind === "call" && !next) note(where, "", "was removed; calls that are still in the outbox may fail");
+    if (kind === "call" && !next)
+      consent(where, "outbox", `it was removed, so calls that are still in the outbox may fail: ${CHECK}`);
     else if (!after.effects)
-      note(where, "", "was removed; its outbox entries wait until a version declares effects again");
+      consent(
+        where,
+        "outbox",
+        `no effect is left, so entries that are still in the outbox are not delivered: ${CHECK}`,
+      );
     else if (!next) note(where, "", "was removed; its outbox entries are still delivered");
     else if (next.kind !== kind) problem(where, "kind", `must stay "${kind}"; give the new effect another name`);
     else if (next.operation !== operation)

@@ -204,12 +204,13 @@ describe("a new version", () => {
     expect(problems).toMatchObject([{ where: "effect ordered", field: "kind" }]);
   });
 
-  it("may drop all effects, with a note", () => {
-    const { problems, notes } = compare({
+  it("may drop all effects, with consent", () => {
+    const { problems } = compare({
       effects: {},
       operations: { other: { ...contract.operations.order, effects: {} } },
     });
-    expect(problems.map(({ where }) => where)).toEqual(["operation order"]);
-    expect(notes.map(({ where }) => where)).toContain("effect receipt");
+    const consents = problems.map((problem) => ("accept" in problem ? problem.accept : "refused"));
+    expect(consents).toEqual(expect.arrayContaining(["outbox:receipt", "outbox:ordered"]));
+    expect(consents).not.toContain("refused");
   });
 });

@@ -5,7 +5,7 @@
 import { inCanonicalOrder } from "@redoubt/shared";
 import { type AcceptanceView, viewOf } from "../acceptance/acceptance-view.ts";
 import type { AcceptanceRoutine, CheckFailure } from "../acceptance/define-acceptance.ts";
-import { derivedRefusal, derivedReply, derivesRefusals } from "../acceptance/derived.ts";
+import { derivedReply } from "../acceptance/derived.ts";
 import type { AcceptanceRecord, RecordedWrite } from "../acceptance/record.ts";
 import { applyChange } from "../change/change.ts";
 import { type OperationContract, objectContractOf } from "../contract/contract-json.ts";
@@ -15,9 +15,10 @@ import { emitterOf } from "../effects/emitted.ts";
 import { constrainedType, type Invariants } from "../invariants/check-values.ts";
 import { violationIn } from "../invariants/own-check.ts";
 import type { ConflictError } from "../invariants/violation.ts";
-import { checkPolicies } from "../policies/check-policies.ts";
+import { checkPolicies, type PolicyRequest } from "../policies/check-policies.ts";
 import { exposedView } from "../policies/exposure.ts";
 import type { Policies } from "../policies/types.ts";
+import { dueRefusal } from "../preconditions/due-refusal.ts";
 import { normalizedValue, readersOf } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
 import { codeRefusal } from "../users/codes.ts";
@@ -78,13 +79,13 @@ export class OperationSteps {
   begin(before: Values): void {
     const { contract, operation, routine, hasHandler } = this.request;
     const { scope } = this;
-    const view = scope && derivesRefusals(operation) ? this.#view(before, []) : undefined;
     const refusal =
       (hasAccount(operation) ? codeRefusal(operation, this.#account(before)) : undefined) ??
-      (view && derivedRefusal(operation, routine, view));
+      (scope && dueRefusal(operation, routine, this.#policyRequest(before, []))?.refusal);
     if (refusal !== undefined) throw new Refusal(refusal);
     const change = hasHandler ? undefined : routine?.change;
-    if (change && view && scope) applyChange({ contract, change, scope, view }, this.buffer.transaction);
+    if (change && scope)
+      applyChange({ contract, change, scope, view: this.#view(before, []) }, this.buffer.transaction);
   }
 
   /** Whether {@link finish} needs the earlier values of an operation that is not scoped. */
@@ -120,12 +121,8 @@ export class OperationSteps {
 
   /** The failure of a request that violates a policy, once its writes are known. It needs no reply. */
   denial(before: Values): CheckFailure | undefined {
-    const { scope } = this;
-    const { contract, policies, deriveId: id } = this.request;
-    if (!policies) return undefined;
-    const record = this.#record(before, this.#stored(before, this.buffer.writes()));
-    const lookedUp = [...(scope?.policy?.lookups ?? [])].map((object) => ({ object, value: before.get(object) }));
-    return checkPolicies({ contract, policies, record, scope, lookedUp, id });
+    if (!this.request.policies) return undefined;
+    return checkPolicies(this.#policyRequest(before, this.#stored(before, this.buffer.writes())));
   }
 
   /** The result for a declared refusal; undefined for any other error. */
@@ -133,6 +130,13 @@ export class OperationSteps {
     const name = refusalNameOf(thrown);
     const body = name === undefined ? undefined : refusalProblem(this.request.contract, this.request.operation, name);
     return body && { reply: { status: body.status, body }, reads: this.reads(), writes: [] };
+  }
+
+  #policyRequest(before: Values, writes: readonly RecordedWrite[]): PolicyRequest {
+    const { scope } = this;
+    const { contract, policies, deriveId: id } = this.request;
+    const lookedUp = [...(scope?.policy?.lookups ?? [])].map((object) => ({ object, value: before.get(object) }));
+    return { contract, policies, record: this.#record(before, writes), scope, lookedUp, id };
   }
 
   #account(before: Values): Parameters<typeof codeRefusal>[1] {

@@ -71,8 +71,9 @@ const COUNT = "may not count or total these task objects (policy task.read)";
 /** The last item is the end of the violation's text, or null if the request is allowed. */
 const CASES: [string, string, string, object, string | null][] = [
   ["a member reads", ADA, "show", { id: "t" }, null],
-  ["another tenant reads", EVE, "show", { id: "t" }, "may not read task/t (policy task.read)"],
-  ["an anonymous caller reads", "anonymous:::1", "show", { id: "t" }, "may not read task/t (policy task.read)"],
+  ["another tenant reads", EVE, "get", { id: "t" }, "may not read task/t (policy task.read)"],
+  ["an anonymous caller reads", "anonymous:::1", "get", { id: "t" }, "may not read task/t (policy task.read)"],
+  ["another tenant is refused", EVE, "show", { id: "t" }, null],
   ["a refusal needs no right", EVE, "show", { id: "none" }, null],
   ["an internal entry", EVE, "exists", { id: "t" }, null],
   ["an object that is also shown", EVE, "both", { id: "t" }, "may not read task/t (policy task.read)"],
@@ -177,13 +178,13 @@ test("an invariant across objects sees the request's own IDs at a worker too", a
 });
 
 test("a violation goes before a reply that throws", async () => {
-  const careless = { ...routines, show: { reply: () => JSON.parse("{") } };
-  expect((await atWorker(EVE, "show", { id: "t" }, careless)).failure).toMatchObject({ check: "policy" });
+  const careless = { ...routines, get: { reply: () => JSON.parse("{") } };
+  expect((await atWorker(EVE, "get", { id: "t" }, careless)).failure).toMatchObject({ check: "policy" });
 });
 
 test("a rule that throws denies, and only a replay shows its message", async () => {
   const throwing = tracker(withTaskPolicy({ read: () => JSON.parse("secret") }));
-  expect((await throwing.run("show", { id: "t" }, { user: "ada" })).outcome).toMatchObject({
+  expect((await throwing.run("get", { id: "t" }, { user: "ada" })).outcome).toMatchObject({
     detail: "user:ada may not read task/t (policy task.read): it throws an error",
     mismatch: { actual: expect.stringContaining("secret") },
   });
@@ -200,6 +201,13 @@ test("a rule may modify what it sees, and cannot hide that a total does not deci
   const careless = tracker(withTaskPolicy({ read }));
   expect((await careless.run("show", { id: "t" })).reply.body).toEqual(TASK);
   expect((await careless.run("owners", {})).outcome).toMatchObject({ check: "policy" });
+});
+
+test("a count by one item of an array also covers rows with other items", async () => {
+  const read = ({ value }: { value: typeof TASK }) => value.watchers.every((each) => each === "watcher");
+  expect((await tracker(withTaskPolicy({ read })).run("of-watcher", { id: "watcher" })).outcome).toMatchObject({
+    detail: expect.stringContaining("the rule depends on watchers"),
+  });
 });
 
 describe("a policy that only reports", () => {

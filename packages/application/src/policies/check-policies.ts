@@ -1,21 +1,23 @@
 /**
- * Checks a successful request against the policies of the types that it reads and writes, and against the invariants across
- * objects. A worker calls this to report a violation, and each tester to verify that, or that there is none.
+ * Checks a successful request against the policies of the types that it reads and writes, the invariants across objects, and
+ * the rules of its effects. A worker calls this to report a violation, and each tester to verify that, or that there is none.
  */
-import { isEndUser, POLICY_CHECK, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
+import { POLICY_CHECK, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import { MissingEvidence, viewOf } from "../acceptance/acceptance-view.ts";
 import type { CheckFailure } from "../acceptance/define-acceptance.ts";
 import { changedFields, copyOf, ownField } from "../acceptance/json-values.ts";
 import type { AcceptanceRecord, RecordedRead } from "../acceptance/record.ts";
 import { checkedTypesOf } from "../acceptance/strength.ts";
-import { type ContractJson, type ObjectContract, objectContractOf, operationOf } from "../contract/contract-json.ts";
+import { type ContractJson, type ObjectContract, objectContractOf } from "../contract/contract-json.ts";
 import { isReserved, typeOfObject, userOf } from "../data/names.ts";
 import type { Scope } from "../data/scope.ts";
+import { checkEffectRules } from "./effect-rules.ts";
 import { emptyMatchOf } from "./empty-matches.ts";
 import { groupsOf, lookupsOf, subjectOf } from "./lookups.ts";
 import type { Rule } from "./probe.ts";
-import { Row, Totals, Undecided } from "./totals.ts";
-import type { Policies, Policy, PolicyAction, PolicyCaller, PolicyView, Violation } from "./types.ts";
+import { callerViewOf, denial, reasonAgainst, thrown } from "./run-rule.ts";
+import { Row, Totals } from "./totals.ts";
+import type { Policies, Policy, PolicyAction, PolicyNotes, PolicyView } from "./types.ts";
 
 export interface PolicyRequest {
   readonly contract: ContractJson;
@@ -28,7 +30,7 @@ export interface PolicyRequest {
   /** Derives the request's IDs, if the record has no seed. */
   readonly id?: ((label: string) => string) | undefined;
   /** Gets the first violation of a policy that only reports. In a past change, that is a failure too. */
-  readonly onReported?: ((violation: Violation) => void) | undefined;
+  readonly notes?: PolicyNotes | undefined;
 }
 
 /** Objects that a detail lists. */
@@ -37,20 +39,25 @@ const NAMED_MAX = 4;
 export function checkPolicies(request: PolicyRequest): CheckFailure | undefined {
   if (!request.policies || isReserved(request.record.operation)) return undefined;
   const judge = new Judge(request, request.policies, false);
-  return judge.writes() ?? judge.reads() ?? judge.totals() ?? judge.across();
+  return judge.writes() ?? judge.reads() ?? judge.totals() ?? judge.across() ?? judge.effects();
+}
+
+/**
+ * Those of the objects that an enforced policy hides from the caller of a request that has not written yet. Nothing is hidden
+ * from a scheduled operation or a provider: a refusal would complete its delivery, whereas a violation keeps it for a retry.
+ */
+export function unreadableAmong(request: PolicyRequest, objects: readonly string[]): string[] {
+  const { policies, record } = request;
+  if (!policies || objects.length === 0 || isReserved(record.operation)) return [];
+  if (record.principal === SCHEDULER_PRINCIPAL) return [];
+  const judge = new Judge(request, policies, false);
+  return [...new Set(objects)].filter((object) => judge.hides(object));
 }
 
 /** For a change that this version may not be able to judge otherwise. Throws {@link MissingEvidence} for a lookup. */
 export function checkPastWrites(request: Omit<PolicyRequest, "lookedUp">): CheckFailure | undefined {
   if (!request.policies || isReserved(request.record.operation)) return undefined;
   return new Judge({ ...request, lookedUp: [] }, request.policies, true).writes();
-}
-
-function callerOf(contract: ContractJson, { principal, operation }: AcceptanceRecord): PolicyCaller {
-  if (isEndUser(principal)) return userOf(principal) === undefined ? "anonymous" : "user";
-  if (principal !== SCHEDULER_PRINCIPAL) return `client:${principal}`;
-  const isFollowUp = Object.values(contract.effects ?? {}).some((each) => each.call && each.operation === operation);
-  return `${isFollowUp || operationOf(contract, operation)?.route?.verify ? "provider" : "schedule"}:${operation}`;
 }
 
 interface Case {
@@ -70,7 +77,7 @@ class Judge {
   readonly #before = new Map<string, unknown>();
   readonly #written = new Map<string, unknown>();
   readonly #lookedUp = new Map<string, unknown>();
-  #hasReported = false;
+  #usesDataAfter = false;
   #totals: Totals | undefined;
 
   constructor(request: PolicyRequest, policies: Policies, needsLookups: boolean) {
@@ -105,17 +112,21 @@ class Judge {
   }
 
   reads(): CheckFailure | undefined {
-    const { contract, scope } = this.#request;
-    const checked: string[] = [];
-    for (const [object, value] of this.#before)
-      if (value !== null && !scope?.policy?.internal.has(object) && this.#limitsReads(typeOfObject(object)))
-        checked.push(object);
-    for (const object of checked.sort()) {
-      const type = objectContractOf(contract, object) as ObjectContract;
-      const failure = this.#decide({ type, action: "read", object, values: [this.#before.get(object)] });
+    for (const object of [...this.#before.keys()].filter((each) => this.#isReadChecked(each)).sort()) {
+      const failure = this.#decide(this.#readOf(object));
       if (failure) return failure;
     }
     return undefined;
+  }
+
+  hides(object: string): boolean {
+    const policy = this.#policyOf(typeOfObject(object));
+    if (policy?.mode === "report" || !this.#isReadChecked(object)) return false;
+    this.#usesDataAfter = false;
+    // A rule that asks for the outcome may still allow once the writes are known.
+    return (
+      this.#failureOf(this.#readOf(object), policy?.read as Rule | undefined) !== undefined && !this.#usesDataAfter
+    );
   }
 
   totals(): CheckFailure | undefined {
@@ -136,7 +147,7 @@ class Judge {
       const types = checkedTypesOf(check);
       const objects = types ? written.filter((object) => types.includes(typeOfObject(object))) : written;
       if (objects.length === 0) continue;
-      const reads = [...this.#before, ...this.#lookedUp].map(([object, value]) => ({ object, value }));
+      const reads = this.#allReads();
       const writes = record.writes.filter(({ object }) => !isReserved(object));
       const seen = { ...record, reads, writes, accesses: [], reply: { status: 200, body: undefined } };
       const view = viewOf(copyOf(seen) as AcceptanceRecord, scope?.results, id);
@@ -152,6 +163,26 @@ class Judge {
     return undefined;
   }
 
+  effects(): CheckFailure | undefined {
+    const { contract, record, id } = this.#request;
+    if (!contract.effects) return undefined;
+    return checkEffectRules(contract, this.#policies.effects, { ...record, reads: this.#allReads() }, id);
+  }
+
+  #allReads(): RecordedRead[] {
+    return [...this.#before, ...this.#lookedUp].map(([object, value]) => ({ object, value }));
+  }
+
+  #isReadChecked(object: string): boolean {
+    const isInternal = this.#request.scope?.policy?.internal.has(object);
+    return (this.#before.get(object) ?? null) !== null && !isInternal && this.#limitsReads(typeOfObject(object));
+  }
+
+  #readOf(object: string): Case {
+    const type = objectContractOf(this.#request.contract, object) as ObjectContract;
+    return { type, action: "read", object, values: [this.#before.get(object)] };
+  }
+
   #policyOf(type: string): Policy | undefined {
     return ownField(this.#policies.byType, type) as Policy | undefined;
   }
@@ -162,14 +193,13 @@ class Judge {
   }
 
   #decide(found: Case): CheckFailure | undefined {
-    const { record, onReported } = this.#request;
+    const { record, notes } = this.#request;
     const policy = this.#policyOf(found.type.type);
     const isEnforced = policy?.mode !== "report" || record.isPast === true;
-    if (!isEnforced && (!onReported || this.#hasReported)) return undefined;
+    if (!isEnforced && (!notes || notes.reported)) return undefined;
     const failure = this.#failureOf(found, policy?.[found.action] as true | Rule | undefined);
     if (!failure || isEnforced) return failure;
-    this.#hasReported = true;
-    onReported?.({ rule: `${found.type.type}.${found.action}`, detail: failure.detail });
+    if (notes) notes.reported = { rule: `${found.type.type}.${found.action}`, detail: failure.detail };
     return undefined;
   }
 
@@ -208,13 +238,16 @@ class Judge {
           row && (user !== undefined || !template.includes("{$user}"))
             ? row.any(`data.${name}`, { anyOf: [{ type: "null" }, objectContractOf(contract, template)?.schema] })
             : null;
-        const get = (): unknown => (each === undefined ? none() : copyOf(this.#valueOf(each, isAfter)));
+        const get = (): unknown => {
+          this.#usesDataAfter ||= isAfter;
+          return each === undefined ? none() : copyOf(this.#valueOf(each, isAfter));
+        };
         Object.defineProperty(data, name, { get, enumerable: true });
       }
       return data;
     };
     const viewOf = (row?: Row): PolicyView => ({
-      ...this.#caller(),
+      ...callerViewOf(contract, record),
       value: row ? row.partly(copyOf(value) as object, type.schema, "value") : copyOf(value),
       data: dataOf(false, row),
       dataAfter: dataOf(true, row),
@@ -223,14 +256,9 @@ class Judge {
     if (object !== undefined)
       return reasonAgainst(rule, viewOf, user === undefined || [...found(false), ...found(true)].includes(null));
     this.#totals ??= new Totals(contract.acceptanceCode?.literals);
-    if (!this.#totals.holds(rule, viewOf, () => [this.#caller(), value, found(false), found(true)])) return "";
+    if (!this.#totals.holds(rule, viewOf, () => [callerViewOf(contract, record), value, found(false), found(true)]))
+      return "";
     return emptyMatchOf(rule, () => viewOf(new Row(new Map(), () => [])));
-  }
-
-  #caller(): Pick<PolicyView, "caller" | "user" | "principal" | "now"> {
-    const { contract, record } = this.#request;
-    const { principal, now } = record;
-    return { caller: callerOf(contract, record), user: userOf(principal) ?? null, principal, now };
   }
 
   #valueOf(object: string, isAfter: boolean): unknown {
@@ -238,26 +266,4 @@ class Judge {
     if (!holder) throw new MissingEvidence(object);
     return holder.get(object);
   }
-}
-
-/** @param mayMiss a user or an object in the view may be missing */
-function reasonAgainst(rule: Rule, viewOf: () => object, mayMiss: boolean): string | undefined {
-  const given = rule(viewOf());
-  if (given === true) return mayMiss ? emptyMatchOf(rule, viewOf) : undefined;
-  if (given instanceof Promise) return "a rule cannot be async";
-  return given ? `it must return true or false, but returns a value of type ${typeof given}` : "";
-}
-
-const denial = (detail: string, reason: string): CheckFailure => ({
-  check: POLICY_CHECK,
-  detail: reason === "" ? detail : `${detail}: ${reason}`,
-});
-
-/** An error's message may quote a value, so only a replay and the test kit show it. */
-function thrown(detail: string, object: string | undefined, error: unknown): CheckFailure {
-  if (error instanceof Undecided) return denial(detail, error.message);
-  if (error instanceof MissingEvidence)
-    return denial(detail, `it needs ${error.object}, which no lookup or entry names`);
-  const compared = { object: object ?? "reply", expected: true, actual: String(error) };
-  return { check: POLICY_CHECK, detail: `${detail}: it throws an error`, compared };
 }

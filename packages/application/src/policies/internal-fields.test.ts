@@ -116,7 +116,7 @@ function bundled(written: ContractDefinition, policies: object = $policies): Con
     use: { change: () => ({}), reply: () => null },
   });
   if (!prepared.ok) return expect.fail(JSON.stringify(prepared.error));
-  return withPolicies(compiled.value, prepared.value.policies);
+  return { ...withPolicies(compiled.value, prepared.value.policies), acceptanceCode: { asynchronous: [] } };
 }
 
 test("internal: true needs an edit where it bypasses a rule, and the message lists the fields", () => {

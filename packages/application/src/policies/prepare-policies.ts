@@ -1,26 +1,28 @@
-/** Takes `$policies` and `$across` from acceptance.ts, checks their form, and describes them in the bundled contract. */
+/** Takes `$policies`, `$across` and `$effects` from acceptance.ts, checks their form, and describes them in the bundled contract. */
 import { checkedTypesOf, textOfCheck } from "../acceptance/strength.ts";
 import type { ContractProblem } from "../contract/compile-contract.ts";
 import type { ContractJson } from "../contract/contract-json.ts";
 import { ownValue } from "../data/indexes/index-entries.ts";
 import { isReserved } from "../data/names.ts";
 import { digestOf } from "../invariants/predicates.ts";
+import { describedEffectRules, effectRuleProblems } from "./effect-rules.ts";
 import { POLICY_ACTIONS, type Policies, type Policy, type PolicyContract } from "./types.ts";
 
-export const POLICY_KEYS: readonly string[] = ["$policies", "$across"];
+export const POLICY_KEYS: readonly string[] = ["$policies", "$across", "$effects"];
 const OPEN: Policy = { read: true, create: true, change: true, delete: true };
 const NAME = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
 
 /** `routines` is the default export of acceptance.ts. */
 export function policiesIn(routines: unknown): Policies | undefined {
-  const [byType, across] = POLICY_KEYS.map((key) => ownValue(routines, key));
-  if (!(byType ?? across)) return undefined;
+  const [byType, across, effects] = POLICY_KEYS.map((key) => ownValue(routines, key));
+  if (!(byType ?? across ?? effects)) return undefined;
   const policies = Object.entries(byType ?? {}).map(([type, policy]) => [type, policy === "open" ? OPEN : policy]);
-  return { byType: Object.fromEntries(policies), across: across ?? {} } as Policies;
+  return { byType: Object.fromEntries(policies), across: across ?? {}, effects: effects ?? {} } as Policies;
 }
 
-export function policyProblems({ objects }: ContractJson, policies: Policies | undefined): ContractProblem[] {
-  const problems: ContractProblem[] = [];
+export function policyProblems(contract: ContractJson, policies: Policies | undefined): ContractProblem[] {
+  const { objects } = contract;
+  const problems = effectRuleProblems(contract, policies?.effects);
   const isOwn = (type: string): boolean => !isReserved(type) && Object.hasOwn(objects, type);
   for (const [type, policy] of Object.entries(policies?.byType ?? {})) {
     const report = (message: string) => problems.push({ where: `object ${type}`, field: "$policies", message });
@@ -68,9 +70,10 @@ export function withPolicies(contract: ContractJson, policies: Policies | undefi
     ...contract,
     objects: Object.fromEntries(objects),
     ...(across.length > 0 && { across: Object.fromEntries(across), acrossDigests: Object.fromEntries(digests) }),
+    ...(Object.keys(policies.effects).length > 0 && { effectRules: describedEffectRules(policies.effects) }),
   };
 }
 
 /** Of a bundled contract. */
-export const hasPolicies = ({ objects, across }: ContractJson): boolean =>
-  across !== undefined || Object.values(objects).some(({ policy }) => policy);
+export const hasPolicies = ({ objects, across, effectRules }: ContractJson): boolean =>
+  (across ?? effectRules) !== undefined || Object.values(objects).some(({ policy }) => policy);

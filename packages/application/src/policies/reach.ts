@@ -6,7 +6,7 @@ import { isReserved, typeOfObject } from "../data/names.ts";
 const LISTED_MAX = 4;
 
 /** With the operations that their effects run, whose input they choose. */
-function operationsOfEndUsers(contract: ContractJson): OperationContract[] {
+export function operationsOfEndUsers(contract: ContractJson): OperationContract[] {
   const all = contract.users ? Object.values(contract.operations) : [];
   const reached = new Set(all.filter(({ allow }) => allow.includes("user") || allow.includes("anonymous")));
   for (const { effects = {} } of reached)
@@ -17,19 +17,21 @@ function operationsOfEndUsers(contract: ContractJson): OperationContract[] {
   return [...reached].filter(({ name }) => !isReserved(name));
 }
 
+export function throughText(operations: readonly OperationContract[]): string {
+  const names = operations.slice(0, LISTED_MAX).map(({ name }) => name);
+  return [...names, ...(operations.length > LISTED_MAX ? ["others"] : [])].join(", ");
+}
+
 export function missingPolicies(contract: ContractJson): ContractProblem[] {
   const operations = operationsOfEndUsers(contract);
   return Object.values(contract.objects).flatMap(({ type, policy }) => {
-    const names = operations
-      .filter(({ access }) => access.some(({ object }) => typeOfObject(object) === type))
-      .map(({ name }) => name);
-    if (policy || isReserved(type) || names.length === 0) return [];
-    const through = [...names.slice(0, LISTED_MAX), ...(names.length > LISTED_MAX ? ["others"] : [])].join(", ");
+    const reaching = operations.filter(({ access }) => access.some(({ object }) => typeOfObject(object) === type));
+    if (policy || isReserved(type) || reaching.length === 0) return [];
     const key = type.includes("-") ? `"${type}"` : type;
     return {
       where: `object ${type}`,
       field: "policy",
-      message: `end users reach it through ${through}, but it has no policy. In acceptance.ts, add rules such as $policies: { ${key}: { read: ({ value, user }) => value.owner === user, create: … } }, or $policies: { ${key}: "open" } if every caller may read and write every object`,
+      message: `end users reach it through ${throughText(reaching)}, but it has no policy. In acceptance.ts, add rules such as $policies: { ${key}: { read: ({ value, user }) => value.owner === user, create: … } }, or $policies: { ${key}: "open" } if every caller may read and write every object`,
     };
   });
 }

@@ -207,7 +207,7 @@ describe("an upgrade of a field that a lookup uses", () => {
   });
 
   test("rules that an earlier release bundled must be deployed again", () => {
-    const bundled = withPolicies(compiled(1), { byType: { note: { read: () => true } }, across: {} });
+    const bundled = withPolicies(compiled(1), { byType: { note: { read: () => true } }, across: {}, effects: {} });
     const fieldsOf = (contract: ContractJson) => requiredEdits(contract).map(({ field }) => field);
     expect(fieldsOf(bundled)).toContain("$policies");
     expect(fieldsOf({ ...bundled, acceptanceCode: { asynchronous: [] } })).not.toContain("$policies");

@@ -1,4 +1,5 @@
-/** Finds what has no second check: code that is written once, which testers can only run again, on types without a policy. */
+/** Finds what has no second check: code that is written once, which testers can only run again, on types or effects without a policy. */
+import { ownField } from "../acceptance/json-values.ts";
 import type { AccessTemplate, ContractJson, OperationContract } from "../contract/contract-json.ts";
 import { isReserved, typeOfObject } from "../data/names.ts";
 
@@ -7,6 +8,8 @@ export interface UncheckedOperation {
   /** The types without an enforced policy that it may write, and those that it only reads. */
   readonly writes: readonly string[];
   readonly reads: readonly string[];
+  /** Its effects without a policy, if it has any. */
+  readonly emits?: readonly string[];
 }
 
 export interface Unchecked {
@@ -22,11 +25,14 @@ export function withoutSecondCheck(contract: ContractJson): Unchecked {
   const operations = Object.values(contract.operations)
     .filter(({ name }) => !isReserved(name))
     .map((operation) => uncheckedIn(contract, operation))
-    .filter(({ writes, reads }) => writes.length + reads.length > 0);
+    .filter(({ writes, reads, emits }) => emits || writes.length + reads.length > 0);
   return { operations, types: [...new Set(operations.flatMap(({ writes, reads }) => [...writes, ...reads]))].sort() };
 }
 
-function uncheckedIn(contract: ContractJson, { name, access, derived }: OperationContract): UncheckedOperation {
+function uncheckedIn(
+  contract: ContractJson,
+  { name, access, derived, effects = {} }: OperationContract,
+): UncheckedOperation {
   const typesOf = (entries: readonly AccessTemplate[]): string[] =>
     [...new Set(entries.map(({ object }) => typeOfObject(object)))].filter(
       (type) => !isReserved(type) && contract.objects[type]?.policy?.mode !== "enforce",
@@ -38,5 +44,7 @@ function uncheckedIn(contract: ContractJson, { name, access, derived }: Operatio
   const writes = isWrittenTwice ? [] : typesOf(access.filter(({ mode }) => mode !== "read"));
   // The refusals and the reply of a derived operation decide alone who sees what.
   const shown = derived ? typesOf(access.filter(({ internal }) => !internal)) : [];
-  return { operation: name, writes, reads: shown.filter((type) => !writes.includes(type)) };
+  const emits = isWrittenTwice ? [] : Object.keys(effects).filter((each) => !ownField(contract.effectRules, each));
+  const reads = shown.filter((type) => !writes.includes(type));
+  return { operation: name, writes, reads, ...(emits.length > 0 && { emits }) };
 }

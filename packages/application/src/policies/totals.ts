@@ -5,7 +5,7 @@
  */
 import { ownField } from "../acceptance/json-values.ts";
 import type { JsonSchema } from "../contract/contract-json.ts";
-import { alternativesOf, fieldSchemas } from "../contract/http-contract.ts";
+import { alternativesOf, fieldSchemas, itemsOf } from "../contract/http-contract.ts";
 import { literalsOf } from "../data/compare-data.ts";
 import { courseOf, type Probe, probe, type Rule } from "./probe.ts";
 
@@ -46,8 +46,10 @@ export class Row {
       if (typeof key === "symbol") return this.#giveUp(path);
       const [value, at] = [ownField(known, key), `${path}.${key}`];
       if (value === undefined) return this.any(at, fieldOf(schema, key));
-      const isPart = typeof value === "object" && value !== null && !Array.isArray(value);
-      return isPart ? this.partly(value, fieldOf(schema, key), at) : value;
+      // The query asks for one item, and a row may have others.
+      if (Array.isArray(value))
+        return [...(this.any(at, { type: "array", items: itemsOf(fieldOf(schema, key)) }) as unknown[]), ...value];
+      return typeof value === "object" && value !== null ? this.partly(value, fieldOf(schema, key), at) : value;
     };
     const has = (_: object, key: string | symbol): boolean => get(known, key) !== undefined;
     const getOwnPropertyDescriptor = (_: object, key: string | symbol): PropertyDescriptor | undefined =>

@@ -42,6 +42,7 @@ export const definition = defineContract({
   },
   operations: {
     show: { ...reading, input: one, access: [{ ...theTask, orRefuse: "missing" }] },
+    get: { ...reading, input: one, access: [theTask] },
     exists: { ...reading, input: one, access: [{ ...theTask, internal: true }] },
     both: {
       ...reading,
@@ -114,6 +115,7 @@ export const routines = defineAcceptance<Tracker>({
     money: conserves("purse", ({ cents }: { cents: number }) => cents),
   },
   show: { reply: ({ data }) => data.task },
+  get: { reply: ({ data }) => data.task },
   exists: { reply: ({ data }) => data.task !== null },
   both: { reply: ({ data }) => data.shown },
   peek: { reply: ({ after }) => after.get("project/p") },

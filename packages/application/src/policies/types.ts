@@ -1,7 +1,8 @@
 /** Policies of object types (docs/develop/policies.md). Their rules are in acceptance.ts, and their lookups in the contract. */
-import type { AcceptanceView } from "../acceptance/acceptance-view.ts";
+import type { AcceptanceView, ObjectsView } from "../acceptance/acceptance-view.ts";
 import type { Check } from "../acceptance/define-acceptance.ts";
 import type { ContractDefinition, ObjectType, ValueOf } from "../contract/define-contract.ts";
+import type { EffectName, EmittedEffect, PayloadOf } from "../effects/effect-contract.ts";
 
 export const POLICY_ACTIONS = ["read", "create", "change", "delete"] as const;
 export type PolicyAction = (typeof POLICY_ACTIONS)[number];
@@ -10,13 +11,16 @@ export type PolicyMode = "enforce" | "report";
 /** After the colon stands a client's ID, or the name of the operation that was scheduled or that got the provider's event. */
 export type PolicyCaller = "user" | "anonymous" | `client:${string}` | `schedule:${string}` | `provider:${string}`;
 
-export interface PolicyView<Value = unknown, Data = unknown> {
+export interface CallerView {
   readonly caller: PolicyCaller;
   /** The end user's id, or null for any other caller. */
   readonly user: string | null;
   /** As operations see it: a client's id, `user:<id>` or `anonymous:<address>`. */
   readonly principal: string;
   readonly now: number;
+}
+
+export interface PolicyView<Value = unknown, Data = unknown> extends CallerView {
   /** The object. A change must pass with its earlier value here, and again with its later one. */
   readonly value: Value;
   /** What the type's `lookups` found before the request. */
@@ -30,6 +34,21 @@ export interface ChangePolicyView<Value = unknown, Data = unknown> extends Polic
   readonly after: Value;
   /** The top-level fields that differ. */
   readonly changed: readonly (keyof Value & string)[];
+}
+
+/** What the rule of an effect sees. */
+export interface EffectRuleView<Contract extends ContractDefinition = ContractDefinition, Payload = unknown>
+  extends CallerView {
+  readonly payload: Payload;
+  /** When it is due, in milliseconds since 1970. */
+  readonly at: number;
+  /** The objects of the request and of its lookups, as it found them and as it leaves them. */
+  readonly before: ObjectsView<Contract>;
+  readonly after: ObjectsView<Contract>;
+  /** The names of the objects that the request creates, changes or deletes. */
+  readonly written: readonly string[];
+  /** All effects of the request, including this one. */
+  readonly effects: readonly EmittedEffect<Contract>[];
 }
 
 /** `true` allows everybody whom an operation admits. */
@@ -69,13 +88,20 @@ export interface HasPolicies<Contract extends ContractDefinition> {
   readonly $policies?: {
     readonly [Type in ObjectType<Contract>]?: Policy<ValueOf<Contract, Type>, LookupsOf<Contract, Type>> | "open";
   };
+  /** By effect: who may cause it, and with which change. `"open"`: every operation that declares it. */
+  readonly $effects?: {
+    readonly [Name in EffectName<Contract>]?:
+      | "open"
+      | ((view: EffectRuleView<Contract, PayloadOf<Contract, Name>>) => boolean);
+  };
   /** By name: invariants across objects, such as `conserves()` and `counts()`, which every change must keep. */
   readonly $across?: Readonly<Record<string, Check<AcceptanceView<Contract>>>>;
 }
 
-/** Both, without their contract's types. */
+/** All three, without their contract's types. */
 export interface Policies {
   readonly byType: Readonly<Record<string, Policy>>;
+  readonly effects: Readonly<Record<string, "open" | ((view: EffectRuleView) => boolean)>>;
   readonly across: Readonly<Record<string, Check<AcceptanceView>>>;
 }
 
@@ -107,4 +133,12 @@ export interface Violation {
   readonly rule: string;
   /** It names the rule, the caller and the object, and quotes no value. */
   readonly detail: string;
+}
+
+/** What is noted for administrators about a request that passes. */
+export interface PolicyNotes {
+  /** Its first violation of a policy that only reports. */
+  reported?: Violation;
+  /** It was refused as if an object of this type were absent, because its caller may not read it. */
+  unreadable?: string;
 }

@@ -57,6 +57,8 @@ export interface Trial extends ClientReply {
   readonly outcome: TrialOutcome;
   /** What it emitted. They reach the outbox only if the change was accepted. */
   readonly effects: readonly Effect[];
+  /** It was refused as if an object of this type were absent, because its caller may not read it. */
+  readonly unreadable?: string;
 }
 
 export class TestKit {
@@ -125,10 +127,18 @@ export class TestKit {
       if (!problem) throw error;
       return answered(facts, problem, { pass: true });
     }
-    const outcome = this.#excess(record) ?? this.judge(record);
+    const judged = this.#excess(record) ?? this.judge(record);
+    const unreadable = judged.pass ? judged.unreadable : undefined;
+    const outcome: TrialOutcome = unreadable ? { pass: true } : judged;
     if (outcome.pass) for (const { object, after } of record.writes) this.#store(object, after);
     const effects = effectsIn(record.writes, factsOfTicket(record).id).map((each) => withTestCode(this.contract, each));
-    return { record, ...clientReplyOf(this.contract, record, input), outcome, effects };
+    return {
+      record,
+      ...clientReplyOf(this.contract, record, input),
+      outcome,
+      effects,
+      ...(unreadable && { unreadable }),
+    };
   }
 
   /** The effects in the outbox, earliest first. */

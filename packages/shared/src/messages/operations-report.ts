@@ -34,7 +34,7 @@ export type OperationsReport = {
 /** Conflicts and exceeded limits: how many combinations of operation and name are counted. @limit Administration */
 export const CONFLICTS_COUNTED_MAX = 200;
 export const CONFLICT_EXAMPLES_MAX = 3;
-export const COUNTED_KINDS = [...CONFLICT_KINDS, "limit"] as const;
+export const COUNTED_KINDS = [...CONFLICT_KINDS, "limit", "unreadable"] as const;
 
 /** What conflicts are counted by. An exceeded limit has no object type, and its name is its `limitSentenceOf`. */
 export type ConflictSubject = {

@@ -9,6 +9,7 @@ export const conflictKindTitles: Readonly<Record<ConflictSubject["kind"], string
   immutable: "immutable field",
   predicate: "predicate",
   limit: "limit",
+  unreadable: "unreadable object",
 };
 
 export function conflictRuleText({ kind, objectType, name }: ConflictSubject): string {

@@ -94,12 +94,14 @@ export function uncheckedLines({ operations, types }: Unchecked): string[] {
   if (operations.length === 0) return [];
   const listed = (verb: string, names: readonly string[]): string[] =>
     names.length > 0 ? [`${verb} ${names.join(", ")}`] : [];
+  const effects = [...new Set(operations.flatMap(({ emits = [] }) => emits))];
   return [
     "without a second check, so a flaw in their code passes every tester:",
     ...operations.map(
-      ({ operation, writes, reads }) =>
-        `  ${operation}: ${[...listed("writes", writes), ...listed("reads", reads)].join("; ")}`,
+      ({ operation, writes, reads, emits = [] }) =>
+        `  ${operation}: ${[...listed("writes", writes), ...listed("reads", reads), ...listed("emits", emits)].join("; ")}`,
     ),
-    `give these types a policy (docs/develop/policies.md): ${types.join(", ")}`,
+    ...listed("give these types a policy (docs/develop/policies.md):", types),
+    ...listed("give these effects a policy (docs/develop/policies.md):", effects),
   ];
 }

@@ -21,6 +21,8 @@ import {
   OPERATIONS_REPORTED_MAX,
   SERVER_CONDITIONS,
   type ServerHealthMessage,
+  UNREADABLE_ID_DIGITS,
+  UNREADABLE_IDS_MAX,
 } from "@redoubt/shared";
 import { z } from "zod";
 
@@ -110,6 +112,9 @@ const policyReport = z.object({
   applicationVersion: z.string().max(64),
   requestId: z.string().max(128),
   detail: z.string().max(FAILURE_DETAIL_MAX),
+  unreadable: z
+    .object({ ids: z.array(z.string().max(UNREADABLE_ID_DIGITS)).max(UNREADABLE_IDS_MAX), caller: z.string().max(128) })
+    .optional(),
 });
 
 const schema = z.object({

@@ -23,13 +23,13 @@ export function Conflicts({ className }: { className: string }) {
   const { data, error } = useQuery({ ...useTRPC().conflicts.list.queryOptions(), refetchInterval: beatMs });
   const { shown, pager } = usePage(data?.counts ?? [], "conflicts", rowsShown);
   return (
-    <Section id="conflicts" title="Conflicts and limits" aside="answered with 409 or 422" className={className}>
+    <Section id="conflicts" title="Conflicts and limits" aside="refused, but not quarantined" className={className}>
       {data === undefined ? (
         <Unavailable error={error} what="the conflicts" />
       ) : shown.length === 0 ? (
-        <Empty title="No request has met a conflict or a limit in the last 30 days">
-          A request that would store a duplicate, violate an invariant or exceed a limit changes nothing, and is counted
-          here instead of being quarantined.
+        <Empty title="No request has met a conflict, a limit or an unreadable object in the last 30 days">
+          A request that would store a duplicate, violate an invariant, exceed a limit or name an object that its caller
+          may not read changes nothing, and is counted here instead of being quarantined.
         </Empty>
       ) : (
         <Table label="Conflicts and limits" stacks>

@@ -18,7 +18,9 @@ beforeEach(async () => {
 });
 
 const typeOf = (type: string, mode: string) => ({ type, policy: { mode, rules: {} } });
-const contractOf = () => ({ objects: { note: typeOf("note", "report"), user: typeOf("user", "enforce") } }) as never;
+const operations = { show: { access: [{ object: "note/{id}" }] } };
+const objects = { note: typeOf("note", "report"), user: typeOf("user", "enforce") };
+const contractOf = () => ({ objects, operations }) as never;
 
 async function manager(changes: Partial<ConflictsParts> = {}): Promise<Conflicts> {
   const { database, incidents } = db;
@@ -146,6 +148,27 @@ test("a rule that only reports has one incident, and a tester cannot invent othe
   conflicts.takePolicyReports([seen, seen, ...invented.map((each) => ({ ...seen, ...each }))], START);
   conflicts.takePolicyReports([seen], START + HOUR_MS);
   expect(report.mock.calls.map(([{ key }]) => key)).toEqual(Array(2).fill("policy-reported:note.read"));
+});
+
+test("a request for an unreadable object counts once, however many testers report it, and opens no incident", async () => {
+  const report = vi.fn();
+  const conflicts = await manager({ incidents: { report } });
+  const seen = (ids: string[], changes: object = {}) => ({
+    rule: "note.read",
+    operation: "show",
+    applicationVersion: "v1",
+    requestId: `${ids.at(-1)}-whole`,
+    detail: "",
+    unreadable: { ids, caller: "user:eve" },
+    ...changes,
+  });
+  conflicts.takePolicyReports([seen(["a", "c"]), seen(["x"], { rule: "user.read" })], START);
+  conflicts.takePolicyReports([seen(["a", "b", "c"]), seen(["y"], { operation: "invented" })], START);
+  await conflicts.take([], START + HOUR_MS);
+  expect((await (await manager()).show(START + HOUR_MS)).counts).toMatchObject([
+    { operation: "show", kind: "unreadable", objectType: "note", total: 3, examples: [{ requestId: "c-whole" }] },
+  ]);
+  expect(report).not.toHaveBeenCalled();
 });
 
 test("a health report stays valid with counts of an unknown kind", () => {

@@ -1,5 +1,5 @@
 /** Keeps the counts of conflicts and exceeded limits that the regulator reports, and opens the incidents of those that may be bugs. */
-import { type ContractJson, POLICY_ACTIONS } from "@redoubt/application";
+import { type ContractJson, operationOf, POLICY_ACTIONS } from "@redoubt/application";
 import { conflictIncident, type IncidentFact, policyIncident } from "@redoubt/protocol";
 import { CONFLICTS_COUNTED_MAX, type ConflictTotal, type PolicyReport, trimOldest } from "@redoubt/shared";
 import type { Incidents } from "../../incidents/records/incidents.ts";
@@ -11,6 +11,8 @@ const DOCUMENT = "conflict-counts";
 const SAVE_EVERY_MS = 10_000;
 /** An incident stays open while it is reported, and each report is a line in it. */
 const REPORT_EVERY_MS = 10 * 60_000;
+/** More than a tester keeps waiting for one operation. */
+const COUNTED_IDS_MAX = 50_000;
 
 export interface ConflictsParts {
   readonly database: Pick<ManagerDatabase, "answering" | "persistently">;
@@ -27,6 +29,8 @@ export class Conflicts {
   #savedAt = 0;
   /** By the incident's key. */
   readonly #reportedAt = new Map<string, number>();
+  /** The latest requests for unreadable objects. */
+  readonly #counted = new Map<string, true>();
 
   constructor(parts: ConflictsParts) {
     this.#parts = parts;
@@ -54,7 +58,9 @@ export class Conflicts {
   /** A tester may lie, so only rules that the active version has in that mode open an incident. */
   takePolicyReports(reports: readonly PolicyReport[], now: number = Date.now()): void {
     const { applications } = this.#parts;
-    for (const report of reports.filter(({ applicationVersion }) => applicationVersion === applications.current)) {
+    for (const report of reports) {
+      if (report.unreadable) this.#countUnreadable(report, report.unreadable, now);
+      if (report.unreadable || report.applicationVersion !== applications.current) continue;
       const types = Object.values(applications.contractOf(applications.current).objects ?? {});
       const reporting = types.filter(({ policy }) => policy?.mode === "report");
       const isKnown = reporting.some(({ type }) =>
@@ -77,6 +83,20 @@ export class Conflicts {
     // Fails with the usual error if the database has not opened yet.
     if (!this.#tally) await this.#parts.database.answering(async () => undefined);
     return { asOf: new Date(now).toISOString(), counts: this.#tally?.list(now) ?? [] };
+  }
+
+  #countUnreadable(report: PolicyReport, { ids, caller }: NonNullable<PolicyReport["unreadable"]>, now: number): void {
+    const { operation, rule, requestId, applicationVersion } = report;
+    const { applications } = this.#parts;
+    const objectType = rule.replace(/\.read$/, "");
+    const access = operationOf(applications.contractOf(applications.current), operation)?.access ?? [];
+    if (!this.#tally || !access.some(({ object }) => object.startsWith(`${objectType}/`))) return;
+    const fresh = [...new Set(ids)].filter((id) => !this.#counted.has(id));
+    for (const id of fresh) this.#counted.set(id, true);
+    trimOldest(this.#counted, COUNTED_IDS_MAX);
+    const subject = { operation, kind: "unreadable", objectType, name: "read", applicationVersion } as const;
+    const examples = [{ requestId, caller, at: now }];
+    if (this.#tally.add({ ...subject, first: "", total: fresh.length, examples }, now)) this.#isUnsaved = true;
   }
 
   #report(incident: IncidentFact | undefined, now: number): void {

@@ -54,13 +54,21 @@ export class ConflictTally {
   }
 
   /** Returns true if the count has risen. */
-  take({ first, total, examples, applicationVersion: _, ...subject }: ConflictTotal, now: number): boolean {
+  take(running: ConflictTotal, now: number): boolean {
+    const taken = this.#rows.get(conflictKeyOf(running))?.taken;
+    return this.add(running, now, running.total - (taken?.first === running.first ? taken.total : 0));
+  }
+
+  /** The same for a number of new requests. */
+  add(given: ConflictTotal, now: number, increase = given.total): boolean {
+    const { first, total, examples, applicationVersion: _, ...subject } = given;
     const key = conflictKeyOf(subject);
     const before = this.#rows.get(key);
-    const increase = total - (before?.taken.first === first ? before.taken.total : 0);
     if (increase <= 0) return false;
     const hours = recentHours(before?.hours ?? [], now);
     const current = hours.find(({ hour }) => hour === hourOf(now));
+    const isListed = (id: string): boolean => before?.examples.some(({ requestId }) => requestId === id) === true;
+    const added = examples.slice(0, increase).filter(({ requestId }) => !isListed(requestId));
     this.#rows.delete(key);
     this.#rows.set(key, {
       ...subject,
@@ -71,7 +79,7 @@ export class ConflictTally {
         ...hours.filter((each) => each !== current),
         { hour: hourOf(now), count: (current?.count ?? 0) + increase },
       ],
-      examples: [...examples.slice(0, increase), ...(before?.examples ?? [])].slice(0, CONFLICT_EXAMPLES_MAX),
+      examples: [...added, ...(before?.examples ?? [])].slice(0, CONFLICT_EXAMPLES_MAX),
     });
     trimOldest(this.#rows, CONFLICTS_COUNTED_MAX);
     return true;

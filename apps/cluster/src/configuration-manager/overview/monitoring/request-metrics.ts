@@ -76,7 +76,7 @@ export function addRequestMetrics(metrics: Metrics, parts: RequestMetricsParts):
   }
   const conflicts = {
     name: "redoubt_conflicts_total",
-    help: "Requests that ended with a conflict or exceeded a limit",
+    help: "Requests that ended with a conflict, exceeded a limit or named an unreadable object",
   };
   metrics.counter({ ...conflicts, labelNames: ["operation", "kind", "object_type", "name"] }, () =>
     parts.conflicts.rows.map(({ operation, kind, objectType, name, total }) => ({
