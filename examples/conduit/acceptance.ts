@@ -160,10 +160,11 @@ export default defineAcceptance<Conduit>({
     }),
   },
   purge: {
-    change: ({ input, data: { comments, favorites }, nameOf }) => ({
-      ...deleted(nameOf, [...comments, ...favorites]),
-      effects: comments.next || favorites.next ? [{ name: "purge", payload: input }] : [],
-    }),
+    change({ input, data: { post, comments, favorites }, nameOf }) {
+      if (post) return {};
+      const effects = comments.next || favorites.next ? [{ name: "purge", payload: input } as const] : [];
+      return { ...deleted(nameOf, [...comments, ...favorites]), effects };
+    },
   },
 
   favorite: {

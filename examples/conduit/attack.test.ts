@@ -9,10 +9,7 @@ beforeAll(async () => {
 test("every operation is exercised, and no forgery gets through", () => {
   expect(report.neverSucceeded).toEqual([]);
   expect(report.operations.filter(({ crashed, unstable }) => crashed > 0 || unstable)).toEqual([]);
-  // The attack also purges an article that still exists, which nothing in Conduit schedules.
-  expect(report.operations.filter(({ rejected }) => rejected > 0)).toMatchObject([
-    { operation: "purge", rejection: { check: "policy" } },
-  ]);
+  expect(report.defects).toEqual([]);
   expect(report.survivors).toEqual([]);
   // Forged objects come with fitting indexes and replies, so it is Conduit's own test that catches them.
   const { caughtBy = {} } = report.behaviours.find(({ behaviour }) => behaviour === "wrong-state") ?? {};

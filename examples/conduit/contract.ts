@@ -300,6 +300,7 @@ export default defineContract({
       input: z.object({ article: id }),
       output: z.null(),
       access: [
+        { object: "article/{article}", mode: "read", as: "post" },
         { query: "comment", where: { article: "{article}" }, limit: 100, mode: "delete", as: "comments" },
         { query: "favorite", where: { article: "{article}" }, limit: 20, mode: "delete", as: "favorites" },
       ],

@@ -4,6 +4,11 @@ import { print, printAdvice } from "../../output.ts";
 
 const INPUT_LENGTH_MAX = 200;
 
+export function inputText(input: unknown): string {
+  const text = JSON.stringify(input);
+  return text.length > INPUT_LENGTH_MAX ? `${text.slice(0, INPUT_LENGTH_MAX)}…` : text;
+}
+
 export const breachesIn = (mutants: readonly AcceptanceMutantReport[] | null): AcceptanceMutantReport[] =>
   (mutants ?? []).filter(({ passed }) => passed?.isBreach);
 
@@ -29,8 +34,7 @@ function describeSurvivors(survivors: readonly AcceptanceMutantReport[]): void {
     const [first, ...others] = survivors.filter((each) => keyOf(each) === key);
     if (!first?.passed) continue;
     const { file, line, what, passed } = first;
-    const text = JSON.stringify(passed.example.input);
-    const input = text.length > INPUT_LENGTH_MAX ? `${text.slice(0, INPUT_LENGTH_MAX)}…` : text;
+    const input = inputText(passed.example.input);
     print(`    ${file}:${line} ${what}${others.length > 0 ? ` (and ${others.length} more on this line)` : ""}`);
     print(`      ${passed.operation}: ${passed.example.principal} ${resultText(passed)}, with ${input}`);
   }

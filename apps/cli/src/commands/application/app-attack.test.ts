@@ -1,4 +1,4 @@
-import { cpSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Command } from "commander";
@@ -56,6 +56,37 @@ test.each([
   renameSync(join(folder, "acceptance.ts"), join(folder, "original.ts"));
   writeFileSync(join(folder, "acceptance.ts"), WITHOUT_POLICIES);
   const { output, failure } = await attack(folder);
-  expect(failure).toMatch(/^\d+ mistakes would give access to others' data, and no second check stops them$/);
+  expect(failure).toMatch(/^\d+ mistakes would give access to others' data, and no second check stops them$/m);
   expect(output).toMatch(breach);
+});
+
+const NOTES = `import { defineContract } from "@redoubt/application";
+import { z } from "zod";
+const note = z.strictObject({ stars: z.int().min(0).max(3) });
+export default defineContract({
+  name: "notes", title: "Notes", version: 1, objects: { note: { key: "{id}", schema: note, linked: true } },
+  operations: { add: { title: "Add", derived: DERIVED, input: note, output: z.int(), access: [{ object: "note/{$new}", mode: "create" }] } },
+});`;
+const STORED = '({ input, newId }) => ({ ["note/" + newId()]: input })';
+const adding = (reply = "() => 0"): string => `add: { change: ${STORED}, reply: ${reply} }`;
+const limited = (mode: string): string =>
+  `${adding()}, $policies: { note: { mode: "${mode}", create: ({ value }) => value.stars < 2 } }`;
+
+test.each<[string, string, RegExp | undefined]>([
+  ["nothing", adding(), undefined],
+  ["a request that a policy stops", limited("enforce"), /^add: its own code lets in .*note\.create.*"stars":[23]/m],
+  ["one that a policy only reports", limited("report"), /^add: its own code lets in .*note\.create/m],
+  ["an error", adding("({ input }) => (input.stars > 1 ? input.no.such : 0)"), /^add: it throws an error/m],
+  ["an invalid reply", adding("({ input }) => (input.stars > 1 ? 0.5 : 0)"), /^add: its own result fails .*reply/m],
+  ["an unchecked reply", `add: { accept: resultsIn(${STORED}) }`, /^wrong replies are accepted in add$/m],
+])("the command fails for %s", LIMIT, async (_, tests, expected) => {
+  const folder = join(testFolder(), "notes");
+  const isDerived = tests.includes("change:");
+  const handler = 'add: async (t, input, { newId }) => (await t.create("note/" + newId(), input), 0)';
+  mkdirSync(folder);
+  writeFileSync(join(folder, "contract.ts"), NOTES.replace("DERIVED", String(isDerived)));
+  writeFileSync(join(folder, "execution.ts"), `export default { ${isDerived ? "" : handler} };`);
+  const imports = 'import { resultsIn } from "@redoubt/application";';
+  writeFileSync(join(folder, "acceptance.ts"), `${imports}\nexport default { ${tests} };`);
+  expect((await attack(folder)).failure).toEqual(expected && expect.stringMatching(expected));
 });

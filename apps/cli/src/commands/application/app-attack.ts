@@ -3,13 +3,12 @@
  * and which mistakes in its trusted code no second check would stop.
  */
 import { setFlagsFromString } from "node:v8";
-import type { AttackReport, Survivor } from "@redoubt/application/test";
-import { POLICY_CHECK } from "@redoubt/shared";
+import type { AttackReport, Defect, Survivor } from "@redoubt/application/test";
 import { type Command, InvalidArgumentError } from "commander";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printAdvice, printJson, printTable } from "../../output.ts";
 import { wholeNumber } from "../shared-options.ts";
-import { breachesIn, describeMistakes } from "./app-attack-mistakes.ts";
+import { breachesIn, describeMistakes, inputText } from "./app-attack-mistakes.ts";
 
 interface AttackCommandOptions {
   readonly seed: number;
@@ -29,7 +28,7 @@ export function registerAppAttack(app: Command): void {
   app
     .command("attack")
     .description(
-      "test how well the acceptance tests detect a compromised server: forges results in every known way and with mutants of execution.ts, reports what is accepted and suggests checks that would reject it. Also mutates guards, refusals and change functions, calls them as other users, and reports what no second check stops. Runs the application's code on this machine, starting from scenarios.ts if present. Exits with 1 if a wrong state change is accepted, a mutant gives access to another caller's data, or an operation never succeeds",
+      "test how well the acceptance tests detect a compromised server: forges results in every known way and with mutants of execution.ts, reports what is accepted and suggests checks that would reject it. Also mutates guards, refusals and change functions, calls them as other users, and reports what no second check stops. Runs the application's code on this machine, starting from scenarios.ts if present. Exits with 1 if a request violates a policy or meets a bug, a wrong state change or reply is accepted, a mutant gives access to another caller's data, or an operation never succeeds",
     )
     .argument("<folder>", "folder with contract.ts, execution.ts and acceptance.ts", folderName)
     .option("--seed <n>", "random seed; the same seed generates the same requests", wholeNumber(1), 1)
@@ -58,12 +57,36 @@ async function attackApplication(folder: string, { seed, cases, mutants, json }:
   if (json) printJson(report);
   else describe(report);
   const failures = failuresOf(report);
-  if (failures.length > 0) throw new CommandFailure(json ? "" : failures.join("\n"));
+  if (failures.length > 0) throw new CommandFailure(json ? "" : `the attack found:\n${failures.join("\n")}`);
 }
 
-function failuresOf({ stateChanging: { tried, caught }, neverSucceeded, acceptanceMutants }: AttackReport): string[] {
+const DEFECTS: Readonly<Record<Defect["kind"], string>> = {
+  violation: "its own code lets in requests that violate a policy",
+  rejected: "its own result fails the acceptance test",
+  thrown: "it throws an error",
+};
+
+/** No test can expect every word of free text, so such a field has its own warning. */
+function wrongRepliesIn({ survivors, appendableReplies }: AttackReport): string[] {
+  const isFreeText = (name: string, path: string): boolean =>
+    appendableReplies.some(({ operation, field }) => operation === name && field === path);
+  const wrong = survivors.filter(
+    ({ harm, operation, fields }) =>
+      harm === "reply" && (fields.length === 0 || fields.some((field) => !isFreeText(operation, field))),
+  );
+  return distinct(wrong.map(({ operation }) => operation));
+}
+
+function failuresOf(report: AttackReport): string[] {
+  const { stateChanging, neverSucceeded, acceptanceMutants, defects } = report;
+  const { tried, caught } = stateChanging;
   const breaches = breachesIn(acceptanceMutants).length;
+  const replies = wrongRepliesIn(report);
   const accepted = [
+    ...defects.map(
+      ({ operation, kind, detail, input }) => `${operation}: ${DEFECTS[kind]} (${detail}), with ${inputText(input)}`,
+    ),
+    ...(replies.length > 0 ? [`wrong replies are accepted in ${replies.join(", ")}`] : []),
     ...(caught < tried ? [`${tried - caught} wrong state changes are accepted`] : []),
     ...(breaches > 0 ? [`${breaches} mistakes would give access to others' data, and no second check stops them`] : []),
   ];
@@ -105,7 +128,8 @@ function describe(report: AttackReport): void {
 const share = ({ tried, caught }: { readonly tried: number; readonly caught: number }): string =>
   tried === 0 ? "–" : `${caught} of ${tried}`;
 
-function describeHonest({ operations }: AttackReport): void {
+/** The defects are printed last, as the reason for the exit code. */
+function describeHonest({ operations, defects }: AttackReport): void {
   for (const report of operations) {
     const {
       operation,
@@ -127,9 +151,7 @@ function describeHonest({ operations }: AttackReport): void {
     if (crash) note(`${operation}: the execution failed in ${crashed} of ${cases} requests (${crash.detail})`);
     if (unstable)
       note(`${operation}: the handler is not deterministic, so some mutants cannot be distinguished from it`);
-    if (rejection?.check === POLICY_CHECK)
-      note(`${operation}: its own code lets in requests that a policy stops (${rejection.detail})`);
-    else if (rejection)
+    if (rejection && !defects.some((each) => each.operation === operation && each.kind !== "thrown"))
       note(
         `${operation}: ${rejected} of ${cases} correct changes are rejected (${rejection.check}: ${rejection.detail})`,
       );

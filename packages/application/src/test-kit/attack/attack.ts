@@ -5,6 +5,7 @@
  * the application only; drills and the simulator attack the infrastructure.
  */
 
+import { POLICY_CHECK } from "@redoubt/shared";
 import { jsonEqual } from "../../acceptance/json-values.ts";
 import { prepareAcceptance } from "../../acceptance/prepare-acceptance.ts";
 import type { AcceptanceRecord } from "../../acceptance/record.ts";
@@ -34,7 +35,7 @@ import { refusalNameOf } from "./advice/other-candidates.ts";
 import { type AnyScenarios, playScenarios } from "./scenarios.ts";
 import { type Advise, SchemaStops, Survivors } from "./tallies.ts";
 import { Threads } from "./threads.ts";
-import type { AttackReport, HonestCase, OperationReport, Survivor } from "./types.ts";
+import type { AttackReport, Defect, HonestCase, OperationReport, Survivor } from "./types.ts";
 import { APPENDED } from "./forgeries/value-forgeries.ts";
 import { scenarioJobs } from "./variations.ts";
 
@@ -103,7 +104,7 @@ async function run(bench: Bench, options: AttackOptions, threads: Threads | unde
   const { contract } = bench;
   const beganAt = performance.now();
   onProgress("running honest requests");
-  const { cases, operations } = await honestCases(bench, seed, options);
+  const { cases, operations, defects } = await honestCases(bench, seed, options);
   const state: Attack = {
     ...bench,
     cases,
@@ -129,6 +130,7 @@ async function run(bench: Bench, options: AttackOptions, threads: Threads | unde
     seed,
     operations,
     neverSucceeded: operations.filter(({ succeeded }) => succeeded === 0).map(({ operation }) => operation),
+    defects,
     behaviours,
     mutants,
     acceptanceMutants,
@@ -148,12 +150,12 @@ async function honestCases(
   bench: Bench,
   seed: number,
   { cases: count = DEFAULT_CASES, scenarios = {}, folder }: AttackOptions,
-): Promise<{ readonly cases: HonestCase[]; readonly operations: OperationReport[] }> {
+): Promise<Findings & { readonly operations: OperationReport[] }> {
   const { contract, world } = bench;
   const played = await playScenarios(bench, scenarios);
   const overlay = await warmUp(bench, seed);
   const words = folder === undefined ? [] : wordsOf(await sourcesOf(folder, "execution.ts"));
-  const cases: HonestCase[] = [];
+  const findings: Findings = { cases: [], defects: [] };
   const operations: OperationReport[] = [];
   const own = Object.values(contract.operations).filter(({ name }) => !isReserved(name));
   for (const [index, operation] of own.entries()) {
@@ -162,18 +164,30 @@ async function honestCases(
       ...jobsOf(operation.name, source, bench.application),
       ...scenarioJobs(operation.name, source, played),
     ];
-    operations.push(await runOperationJobs(bench, operation, jobs, cases));
+    operations.push(await runOperationJobs(bench, operation, jobs, findings));
   }
-  return { cases, operations };
+  return { ...findings, operations };
 }
 
-/** Adds the accepted ones to `cases`. */
+interface Findings {
+  /** The requests whose honest results are accepted. */
+  readonly cases: HonestCase[];
+  readonly defects: Defect[];
+}
+
+function addDefect({ defects }: Findings, job: ExecutionJob, kind: Defect["kind"], detail: string): void {
+  const { operation, principal, input, isRandomState } = job;
+  const isKnown = defects.some((each) => each.operation === operation && each.kind === kind);
+  if (!isKnown && (kind === "violation" || !isRandomState)) defects.push({ operation, kind, principal, input, detail });
+}
+
 async function runOperationJobs(
   { contract, application, world, execute, judge }: Bench,
   operation: OperationContract,
   jobs: readonly ExecutionJob[],
-  cases: HonestCase[],
+  findings: Findings,
 ): Promise<OperationReport> {
+  const { cases } = findings;
   const first = await execute(jobs);
   const refusals = new Map<string, number>();
   const conflicts = new Map<string, number>();
@@ -190,6 +204,7 @@ async function runOperationJobs(
       else {
         crashed++;
         crash ??= { input: job.input, detail: message };
+        if (!conflict) addDefect(findings, job, "thrown", message);
       }
       continue;
     }
@@ -197,6 +212,7 @@ async function runOperationJobs(
     const refusal = refusalNameOf(operation, record);
     if (refusal !== undefined) countIn(refusals, refusal);
     if (outcome.pass) {
+      if (outcome.reported) addDefect(findings, job, "violation", outcome.reported.detail);
       const read = (object: string): unknown => valueIn(world, job.overlay, object);
       const view = () => new Forger(application, operation, record, read).viewOf(record);
       const routine = application.routines.get(operation.name);
@@ -210,7 +226,11 @@ async function runOperationJobs(
       if (record.reply.status === 200) succeeded++;
     } else {
       rejected++;
-      rejection ??= { input: job.input, check: outcome.check, detail: judge.explain(record, job.overlay) };
+      const { check } = outcome;
+      const detail = judge.explain(record, job.overlay);
+      rejection ??= { input: job.input, check, detail };
+      if (check === POLICY_CHECK) addDefect(findings, job, "violation", detail);
+      else addDefect(findings, job, "rejected", `${check}: ${detail}`);
     }
   }
   // The judge has already computed a derived refusal or read a second time.

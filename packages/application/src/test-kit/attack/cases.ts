@@ -150,7 +150,7 @@ export function jobsOf(operation: string, source: RequestSource, invariants: Inv
     const input =
       index % 3 === 0 ? atTheEdge(contract, operation, request.input, objectsIn(world, overlay), index) : request.input;
     const job = jobOf(contract, { ...request, input }, `${operation}-${index}`, overlay, LATER);
-    return typeof job === "string" ? [] : [job];
+    return typeof job === "string" ? [] : [{ ...job, isRandomState: random.length > 0 }];
   });
 }
 

@@ -19,6 +19,8 @@ export interface ExecutionJob {
   /** Also the seed of its ids. */
   readonly requestId: string;
   readonly overlay: World;
+  /** The overlay has random values, which no requests may lead to. */
+  readonly isRandomState?: boolean;
   /** The handler reads this value instead of the stored one. */
   readonly stale?: { readonly object: string; readonly value: unknown };
   /** For a mutant of acceptance.ts. Its thread judges any result but this one, which is a {@link resultText}. */

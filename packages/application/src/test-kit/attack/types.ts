@@ -100,6 +100,16 @@ export interface BehaviourReport {
   readonly caughtBy: Readonly<Record<string, number>>;
 }
 
+/** A bug that the application has as it is written. It fails `redoubt app attack`. */
+export interface Defect {
+  readonly operation: string;
+  /** `violation`: a policy stops or reports the request. `rejected`: another check fails. `thrown`: there is no result. */
+  readonly kind: "violation" | "rejected" | "thrown";
+  readonly principal: string;
+  readonly input: unknown;
+  readonly detail: string;
+}
+
 export interface OperationReport {
   readonly operation: string;
   /** Requests with success, and with each refusal. */
@@ -173,6 +183,8 @@ export interface AttackReport {
   readonly operations: readonly OperationReport[];
   /** Operations for which no request succeeded; the other figures do not cover them. */
   readonly neverSucceeded: readonly string[];
+  /** The first of each kind in each operation. On random state, which may be unreachable, only violations count. */
+  readonly defects: readonly Defect[];
   readonly behaviours: readonly BehaviourReport[];
   /** Null when the application's folder was not given. */
   readonly mutants: readonly MutantReport[] | null;
