@@ -30,8 +30,8 @@ function missingIn(operations: object, more: object = {}, $policies: object = {}
   } as ContractDefinition);
   if (!compiled.ok) return expect.fail(JSON.stringify(compiled.error));
   const contract = withPolicies(compiled.value, policiesIn({ $policies: { note: "open", ...$policies } }));
-  return requiredEdits(contract)
-    .filter(({ where }) => where.startsWith("object "))
+  return requiredEdits({ ...contract, strength: { use: { combinators: {}, refusals: 0 } } })
+    .filter(({ where }) => !where.startsWith("effect "))
     .map(({ where, message }) => `${where}: ${message}`);
 }
 
@@ -73,4 +73,14 @@ test("or through a chain of scheduled operations", () => {
 test("a type that only clients with a key reach needs none", () => {
   expect(missingIn({ use: { ...base, access: [byId] } })).toEqual([]);
   expect(missingIn({ use: { ...base, allow: ["user"], access: [byId] } }, { users: undefined })).toEqual([]);
+});
+
+test("an operation by which end users disable an account needs more than a lookup that refuses", () => {
+  const refusals = { no: { status: 404, title: "No", detail: "No." } };
+  const more = { refusals, guards: { staff: { access: [], refusal: "no" } } };
+  const account = { action: "disable", user: "{id}" };
+  const use = { ...base, output: z.object({}), allow: ["user"], access: [{ ...note, orRefuse: "no" }], account };
+  expect(missingIn({ use }, more)).toEqual([expect.stringContaining('disable any account. In contract.ts, add a guard')]);
+  expect(missingIn({ use: { ...use, guard: "staff" } }, more)).toEqual([]);
+  expect(missingIn({ use: { ...use, allow: ["support"] } }, more)).toEqual([]);
 });

@@ -1,7 +1,9 @@
-/** Finds the types that end users or anonymous callers can reach, and that have no policy. */
+/** Finds what end users or anonymous callers can reach although no trusted code decides who may. */
 import type { ContractProblem } from "../contract/compile-contract.ts";
 import { type ContractJson, type OperationContract, operationOf } from "../contract/contract-json.ts";
 import { isReserved, typeOfObject } from "../data/names.ts";
+import { guardOf } from "../preconditions/compile-preconditions.ts";
+import { isStaffAction } from "../users/account-part.ts";
 
 const LISTED_MAX = 4;
 
@@ -24,6 +26,21 @@ export function throughText(operations: readonly OperationContract[]): string {
 
 export function missingPolicies(contract: ContractJson): ContractProblem[] {
   const operations = operationsOfEndUsers(contract);
+  return [...unprotectedTypes(contract, operations), ...unprotectedAccounts(contract, operations)];
+}
+
+/** Accounts have no policy. `orRefuse` does not ask who calls, and a compromised server can skip a handler's refusal. */
+function unprotectedAccounts({ strength }: ContractJson, operations: readonly OperationContract[]): ContractProblem[] {
+  return operations.flatMap((operation) => {
+    const { name, account, derived } = operation;
+    const isDecided = guardOf(operation) !== undefined || (derived && strength?.[name]?.refusals !== 0);
+    if (!isStaffAction(account) || isDecided) return [];
+    const message = `nothing keeps an end user from making it ${account.action} any account. In contract.ts, add a guard that admits only staff, as in guard: "staff", or allow only client roles`;
+    return { where: `operation ${name}`, field: "guard", message };
+  });
+}
+
+function unprotectedTypes(contract: ContractJson, operations: readonly OperationContract[]): ContractProblem[] {
   return Object.values(contract.objects).flatMap(({ type, policy }) => {
     const reaching = operations.filter(({ access }) => access.some(({ object }) => typeOfObject(object) === type));
     if (policy || isReserved(type) || reaching.length === 0) return [];
