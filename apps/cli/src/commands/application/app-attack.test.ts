@@ -9,7 +9,7 @@ import { registerAppAttack } from "./app-attack.ts";
 const inRepository = (path: string): string => fileURLToPath(new URL(`../../../../../${path}`, import.meta.url));
 const LIMIT = { timeout: 480_000 };
 
-async function attack(folder: string): Promise<{ readonly output: string; readonly failure: string | undefined }> {
+async function attack(folder: string, ...flags: string[]): Promise<{ readonly output: string; readonly failure: string | undefined }> {
   let output = "";
   for (const stream of [process.stdout, process.stderr]) {
     const spy = vi.spyOn(stream, "write").mockImplementation((text) => {
@@ -20,7 +20,7 @@ async function attack(folder: string): Promise<{ readonly output: string; readon
   }
   const app = new Command();
   registerAppAttack(app);
-  const failure = await app.parseAsync(["attack", folder, "--cases", "12"], { from: "user" }).then(
+  const failure = await app.parseAsync(["attack", folder, "--cases", "12", ...flags], { from: "user" }).then(
     () => undefined,
     (error: Error) => error.message,
   );
@@ -32,6 +32,16 @@ test.each(["examples/accounts", "examples/booking", "apps/cli/starter"])("%s pas
   const { output, failure } = await attack(inRepository(path));
   expect(failure).toBeUndefined();
   expect(output).toMatch(/^(\d+) of \1 operations exercised$/m);
+});
+
+test("the vulnerable shop fails, and passes with its corrected handlers", LIMIT, async () => {
+  const folder = join(testFolder(), "shop");
+  cpSync(inRepository("examples/vulnerable-shop"), folder, { recursive: true });
+  expect((await attack(folder, "--no-mutants")).failure).toMatch(/^view-order: its own result fails .*caller-owns-order/m);
+  const corrected = join(testFolder(), "corrected");
+  cpSync(folder, corrected, { recursive: true });
+  renameSync(join(corrected, "corrected.ts"), join(corrected, "execution.ts"));
+  expect((await attack(corrected)).failure).toBeUndefined();
 });
 
 const WITHOUT_POLICIES = `import acceptance from "./original.ts";

@@ -248,8 +248,9 @@ export const ADVICE: Readonly<Record<string, Advice>> = {
     path: "/effects",
   },
   "edits-required": {
+    isPerSubject: true,
     did: "The version keeps serving as it is.",
-    asks: "Make the edits, and deploy the application again.",
+    asks: "Make the edits that redoubt app check shows, and deploy again.",
     path: "/applications",
   },
   "index-build-failed": {

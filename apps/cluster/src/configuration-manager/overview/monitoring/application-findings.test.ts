@@ -19,9 +19,10 @@ test("refused webhooks and a slow operation are warnings, and so is a failed ind
   expect(applicationFindings(sample, 24 * 3_600_000)).toHaveLength(2);
 });
 
-test("the edits that the active version needs are one warning, which quotes each", () => {
+test("each edit that the active version needs is a warning", () => {
   const edits = ["payslip", "bonus"].map((type) => ({ where: `object ${type}`, field: "policy", message: "add one" }));
   expect(applicationFindings({ refused: [], operations: [], failedBuild: undefined, edits }, 0)).toMatchObject([
-    { kind: "edits-required", detail: "object payslip, policy: add one\nobject bonus, policy: add one" },
+    { kind: "edits-required", name: "object payslip policy", detail: "object payslip, policy: add one" },
+    { kind: "edits-required", name: "object bonus policy", detail: "object bonus, policy: add one" },
   ]);
 });

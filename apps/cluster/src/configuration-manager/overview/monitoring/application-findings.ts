@@ -42,12 +42,13 @@ export function applicationFindings(sample: ApplicationSample, now: number): Fin
       title: `The index build of application version ${failedBuild.version} failed`,
       detail: failedBuild.detail,
     });
-  if (edits.length > 0)
+  for (const edit of edits)
     findings.push({
       kind: "edits-required",
       subject: "application",
+      name: `${edit.where} ${edit.field}`,
       title: "The active version of the application is unsafe until its source is edited",
-      detail: edits.map(problemLine).join("\n"),
+      detail: problemLine(edit),
     });
   return findings.map((finding) => ({ ...finding, level: "warning", severity: "warning" }));
 }
