@@ -28,7 +28,7 @@ export * from "./contract/define-contract.ts";
 export * from "./contract/http-contract.ts";
 export { inputProblems, sealedInputProblems } from "./contract/input-problems.ts";
 export { nearestName } from "./contract/nearest.ts";
-export { lostProtections, openings } from "./contract/protections.ts";
+export { lostProtections, openings, openingsOfAbandoned } from "./contract/protections.ts";
 export * from "./contract/refusal-problem.ts";
 export { requiredEdits } from "./contract/required-edits.ts";
 export {

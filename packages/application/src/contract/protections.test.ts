@@ -10,7 +10,7 @@ import { compareContracts } from "./compatibility.ts";
 import { compileContract } from "./compile-contract.ts";
 import type { ContractJson } from "./contract-json.ts";
 import type { ContractDefinition, ObjectDefinition, OperationDefinition } from "./define-contract.ts";
-import { lostProtections, openings } from "./protections.ts";
+import { lostProtections, openings, openingsOfAbandoned } from "./protections.ts";
 
 const fields = {
   room: z.string().max(20),
@@ -34,7 +34,7 @@ const booking: ObjectDefinition = {
 };
 const refusal = { status: 403, title: "No", detail: "No." };
 const own = { object: "booking/{id}", mode: "write", as: "booking" } as const;
-const input = { id: z.string(), pin: secret(z.string()), phone: z.string() };
+const input = { id: z.string(), pin: secret(z.string()), phone: z.string().max(20) };
 const cancel: OperationDefinition = {
   title: "Cancel",
   allow: ["user"],
@@ -109,17 +109,13 @@ test.each<[string, Changes]>([
   ['"phone" is no longer sensitive', { booking: { sensitive: [] } }],
   ['"phone" is no longer sensitive', { cancel: { sensitive: [] } }],
   ['"support" may also call it', { cancel: { allow: ["user", "support"] } }],
-  ['the guard "staff" is no longer checked', { cancel: { guard: undefined } }],
   ['it no longer refuses with "late"', { cancel: { refusals: {} }, tests: { cancel: { accept } } }],
   ['orRefuse no longer requires "booking"', { cancel: { access: [own] } }],
   [
     "it may also write note objects",
     { cancel: { access: [...cancel.access, { object: "note/{id}", mode: "write" }] } },
   ],
-  [
-    '"pin" is no longer a secret(), so it may be stored in clear text',
-    { cancel: { input: z.object({ ...input, pin: z.string() }) } },
-  ],
+  ['"phone" accepts more values', { cancel: { input: z.object({ ...input, phone: z.string() }) } }],
   [
     "a signature is accepted for 600 seconds instead of 300",
     { paid: { route: { ...route, verify: { ...verify, toleranceSeconds: 600 } } } },
@@ -141,7 +137,7 @@ test.each<[string, Changes]>([
     { booking: { unique: [{ name: "code", fields: ["code"], where: { status: "paid" } }] } },
   ],
   ['invariant "hours"', { tests: { $across: { hours: conserves("booking", () => 0) } } }],
-  ['policy rule "change"', { tests: { $policies: { booking: { ...policy, change: () => true } } } }],
+  ['policy rule "change"', { tests: { $policies: { booking: { ...policy, change: short } } } }],
   ['guard "staff"', { tests: { $guards: { staff: () => true } } }],
 ])("another definition of the %s is named in both directions", (rule, changes) => {
   const named = [`the ${rule} has another definition, which may allow more`];
@@ -154,18 +150,34 @@ test.each<[string, string, Changes]>([
   ["policy:booking", "its policy is no longer checked", { tests: { $policies: {} } }],
   ["policy:booking", "its policy only reports violations", withPolicy({ ...policy, mode: "report" })],
   ["policy:booking", "its policy lets everybody change", withPolicy({ ...policy, change: true })],
+  ["policy:booking", "its policy lets everybody change", withPolicy({ ...policy, change: () => true })],
+  ["guard:cancel", 'the guard "staff" is no longer checked', { cancel: { guard: undefined } }],
+  ["allow:cancel", '"anonymous" may also call it', { cancel: { allow: ["user", "anonymous"] } }],
+  ["route:paid", "the signatures of webhooks are no longer verified", { paid: { route } }],
+  [
+    "input:cancel",
+    '"pin" is no longer a secret(), so it may be stored in clear text',
+    { cancel: { input: z.object({ ...input, pin: z.string() }) } },
+  ],
   ["policy:booking", "its policy lets everybody create, change, delete", withPolicy("open")],
-])("opening a policy needs the consent %s, and closing it needs none: %s", (accept, message, changes) => {
+])("an opening needs the consent %s, and closing it needs none: %s", (accept, message, changes) => {
   const weaker = bundled(changes);
-  expect(compareContracts(strict, { ...weaker, version: 2 }).problems).toMatchObject([{ accept, message }]);
+  expect(openings(strict, weaker)).toMatchObject([{ accept, message }]);
+  expect(compareContracts(strict, weaker).problems).toContainEqual(expect.objectContaining({ accept, message }));
   expect(openings(weaker, strict)).toEqual([]);
 });
 
-test("a webhook without verify and a test with fewer checks are named", () => {
-  const weaker = bundled({ paid: { route }, tests: { paid: { accept: () => undefined } } });
+test("a type that a rollback abandoned cannot come back open without consent", () => {
+  const [without, open] = [{ ...strict, objects: {} }, bundled(withPolicy("open"))];
+  expect(openingsOfAbandoned([strict, without], open)).toMatchObject([{ accept: "policy:booking" }]);
+  expect(openingsOfAbandoned([strict, without], strict)).toEqual([]);
+  expect(openingsOfAbandoned([strict, open], open)).toEqual([]);
+});
+
+test("a test with fewer checks is named", () => {
+  const weaker = bundled({ tests: { paid: { accept: () => undefined } } });
   expect(lostProtections(strict, weaker)).toEqual(
     expect.arrayContaining([
-      { where: "operation paid", field: "route", message: "the signatures of webhooks are no longer verified" },
       { where: "operation paid", field: "acceptance", message: 'its "must" checks go from 1 to 0' },
     ]),
   );

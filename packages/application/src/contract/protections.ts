@@ -1,7 +1,7 @@
 /**
  * The protections that a change of version gives up, in either direction. Each kind is one row of a table: the field of the
- * contract that declares it, and a function that describes what `from` has and `to` lacks. An opening takes a policy out of
- * force, and needs consent. The others are warnings.
+ * contract that declares it, and a function that describes what `from` has and `to` lacks. An opening takes a check of the
+ * caller out of force, or stores a secret, and needs consent. The others are warnings.
  */
 import { jsonEqual } from "../acceptance/json-values.ts";
 import { literalsOf } from "../data/compare-data.ts";
@@ -32,6 +32,20 @@ type Named<Value> = Readonly<Record<string, Value>>;
 type TestedOperation = OperationContract & { readonly strength: OperationStrength | undefined };
 
 const OPENINGS_OF_TYPE: Kinds<ObjectContract> = { policy: openedPolicy };
+
+const OPENINGS_OF_OPERATION: Kinds<OperationContract> = {
+  allow: (from, to) => newCallers(from, to).filter(isEndUserRole).map(mayAlsoCall),
+  guard: (from, to) => {
+    const guard = guardOf(from);
+    return guard !== undefined && guardOf(to) === undefined ? [lostRule("guard", guard, false)] : [];
+  },
+  input: (from, to) =>
+    without(from.secrets?.fields, to.secrets?.fields).map(
+      (field) => `"${field}" is no longer a secret(), so it may be stored in clear text`,
+    ),
+  route: ({ route: from }, { route: to }) =>
+    from?.verify && to && !to.verify ? ["the signatures of webhooks are no longer verified"] : [],
+};
 
 const OF_CONTRACT: Kinds<ContractJson> = {
   $across: (from, to) => lostRules("invariant", from.acrossDigests, to.acrossDigests),
@@ -66,13 +80,18 @@ const OF_TYPE: Kinds<ObjectContract> = {
 };
 
 const OF_OPERATION: Kinds<TestedOperation> = {
-  allow: newCallers,
+  allow: (from, to) =>
+    to.allow.length === 0 && from.allow.length > 0 && !from.allow.includes("anonymous")
+      ? ["every client with a key may call it"]
+      : newCallers(from, to)
+          .filter((role) => from.allow.length > 0 && !isEndUserRole(role))
+          .map(mayAlsoCall),
   guard: (from, to) => {
     const [guard, other] = [guardOf(from), guardOf(to)];
     const [digest, otherDigest] = [from.strength?.guard, to.strength?.guard];
     // Bundles of earlier releases have no digest.
     const isKept = digest && otherDigest ? digest === otherDigest : guard === other;
-    return guard === undefined || isKept ? [] : [lostRule("guard", guard, guard === other)];
+    return guard === undefined || other === undefined || isKept ? [] : [lostRule("guard", guard, guard === other)];
   },
   refusals: (from, to) => {
     const implied = [
@@ -94,14 +113,10 @@ const OF_OPERATION: Kinds<TestedOperation> = {
           .filter(([kind, count]) => count > (to.combinators[kind] ?? 0))
           .map(([kind, count]) => `its "${kind}" checks go from ${count} to ${to.combinators[kind] ?? 0}`)
       : [],
-  input: (from, to) =>
-    without(from.secrets?.fields, to.secrets?.fields).map(
-      (field) => `"${field}" is no longer a secret(), so it may be stored in clear text`,
-    ),
+  input: (from, to) => widerBounds(from.input, to.input),
   sensitive: lostSensitive,
   route: ({ route: from }, { route: to }) => {
-    if (!from?.verify || !to) return [];
-    if (!to.verify) return ["the signatures of webhooks are no longer verified"];
+    if (!from?.verify || !to?.verify) return [];
     const own = from.verify.toleranceSeconds ?? EFFECT_LIMITS.toleranceSeconds;
     const other = to.verify.toleranceSeconds ?? EFFECT_LIMITS.toleranceSeconds;
     return other > own ? [`a signature is accepted for ${other} seconds instead of ${own}`] : [];
@@ -121,9 +136,17 @@ export function lostProtections(from: ContractJson, to: ContractJson): ContractP
 export const openings = (from: ContractJson, to: ContractJson): Consent[] =>
   [
     ...lostInEach(OPENINGS_OF_TYPE, "object", from.objects, to.objects),
+    ...lostInEach(OPENINGS_OF_OPERATION, "operation", from.operations, to.operations),
     ...widerExposure(from, to),
     ...openedEffects(from, to),
   ].map(consentTo);
+
+/** The objects of a type outlast a rollback to a version without it, and so does the need for consent to open them. */
+export function openingsOfAbandoned(served: readonly ContractJson[], to: ContractJson): Consent[] {
+  const active = served.at(-1)?.objects ?? {};
+  const types = served.flatMap(({ objects }) => Object.entries(objects)).filter(([name]) => !at(active, name));
+  return lostInEach(OPENINGS_OF_TYPE, "object", Object.fromEntries(types), to.objects).map(consentTo);
+}
 
 const lostIn = <Part>(kinds: Kinds<Part>, where: string, from: Part, to: Part): ContractProblem[] =>
   Object.entries(kinds).flatMap(([field, lost]) => lost(from, to).map((message) => ({ where, field, message })));
@@ -219,14 +242,12 @@ function lostSensitive(from: Pick<ObjectContract, "sensitive">, to: Pick<ObjectC
   return without(from.sensitive, to.sensitive).map((field) => `"${field}" is no longer sensitive`);
 }
 
-/** An empty list admits every client with a key. */
-function newCallers({ allow: from }: OperationContract, { allow: to }: OperationContract): string[] {
-  if (from.includes("anonymous")) return [];
-  if (to.length === 0) return from.length === 0 ? [] : ["every client with a key may call it"];
-  return without(to, from)
-    .filter((role) => from.length > 0 || role === "user" || role === "anonymous")
-    .map((role) => `"${role}" may also call it`);
-}
+const newCallers = ({ allow: from }: OperationContract, { allow: to }: OperationContract): string[] =>
+  from.includes("anonymous") ? [] : without(to, from);
+
+const isEndUserRole = (role: string): boolean => role === "user" || role === "anonymous";
+
+const mayAlsoCall = (role: string): string => `"${role}" may also call it`;
 
 const requiredResults = ({ preconditions = [] }: OperationContract): string[] =>
   preconditions.flatMap((each) => ("result" in each ? each.result : []));

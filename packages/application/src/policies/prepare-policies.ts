@@ -50,10 +50,13 @@ function memberProblem(key: string, value: unknown, report: (message: string) =>
     report(`${key} must be true or a function; leave it out to deny it to everybody`);
 }
 
+/** A rule that opens a type as `true` does, and needs the same consent. */
+const ALWAYS = /^(\(\w*\)|\w+)\s*=>\s*(true|!0)$/;
+
 function described(policy: Policy): PolicyContract {
   const rules = POLICY_ACTIONS.flatMap((action) => {
     const rule = policy[action];
-    return rule === undefined ? [] : [[action, rule === true ? "all" : digestOf(rule)]];
+    return rule === undefined ? [] : [[action, rule === true || ALWAYS.test(String(rule)) ? "all" : digestOf(rule)]];
   });
   return { mode: policy.mode ?? "enforce", rules: Object.fromEntries(rules) };
 }

@@ -80,7 +80,9 @@ test("an operation by which end users disable an account needs more than a looku
   const more = { refusals, guards: { staff: { access: [], refusal: "no" } } };
   const account = { action: "disable", user: "{id}" };
   const use = { ...base, output: z.object({}), allow: ["user"], access: [{ ...note, orRefuse: "no" }], account };
-  expect(missingIn({ use }, more)).toEqual([expect.stringContaining('disable any account. In contract.ts, add a guard')]);
+  expect(missingIn({ use }, more)).toEqual([
+    expect.stringContaining("disable any account. In contract.ts, add a guard"),
+  ]);
   expect(missingIn({ use: { ...use, guard: "staff" } }, more)).toEqual([]);
   expect(missingIn({ use: { ...use, allow: ["support"] } }, more)).toEqual([]);
 });

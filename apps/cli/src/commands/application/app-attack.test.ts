@@ -9,7 +9,10 @@ import { registerAppAttack } from "./app-attack.ts";
 const inRepository = (path: string): string => fileURLToPath(new URL(`../../../../../${path}`, import.meta.url));
 const LIMIT = { timeout: 480_000 };
 
-async function attack(folder: string, ...flags: string[]): Promise<{ readonly output: string; readonly failure: string | undefined }> {
+async function attack(
+  folder: string,
+  ...flags: string[]
+): Promise<{ readonly output: string; readonly failure: string | undefined }> {
   let output = "";
   for (const stream of [process.stdout, process.stderr]) {
     const spy = vi.spyOn(stream, "write").mockImplementation((text) => {
@@ -37,7 +40,9 @@ test.each(["examples/accounts", "examples/booking", "apps/cli/starter"])("%s pas
 test("the vulnerable shop fails, and passes with its corrected handlers", LIMIT, async () => {
   const folder = join(testFolder(), "shop");
   cpSync(inRepository("examples/vulnerable-shop"), folder, { recursive: true });
-  expect((await attack(folder, "--no-mutants")).failure).toMatch(/^view-order: its own result fails .*caller-owns-order/m);
+  expect((await attack(folder, "--no-mutants")).failure).toMatch(
+    /^view-order: its own result fails .*caller-owns-order/m,
+  );
   const corrected = join(testFolder(), "corrected");
   cpSync(folder, corrected, { recursive: true });
   renameSync(join(corrected, "corrected.ts"), join(corrected, "execution.ts"));

@@ -51,3 +51,10 @@ test("a rollback between versions with the same rules has no conditions", () => 
   const [older, newer] = [versionWith(1, { noOverlap }, strict), versionWith(2, { noOverlap }, strict)];
   expect(previewRollback(rollback(older, newer))).toEqual({ possible: true, sentence: "" });
 });
+
+test("a rollback that would accept logged-out tokens needs consent", () => {
+  const planned = rollback(plain(1), plain(2));
+  expect(offerRollback("older", planned).consents).toEqual([]);
+  const forgetting = { ...planned, takeover: { ...planned.takeover, forgetsLogouts: true } };
+  expect(offerRollback("older", forgetting).consents).toMatchObject([{ accept: "users:contract" }]);
+});

@@ -9,6 +9,7 @@ import {
   isReserved,
   lostProtections,
   openings,
+  openingsOfAbandoned,
   rangeIndexesOf,
   requiredEdits,
 } from "@redoubt/application";
@@ -25,6 +26,8 @@ export interface Rollback {
   readonly misreadings: Misreadings;
 }
 
+const LOGOUTS = "A rollback makes logged-out tokens valid again: run redoubt secret rotate user-key first";
+
 export function previewRollback({ from, to, takeover, misreadings }: Rollback): ApplicationCheck["rollback"] {
   const { isPossible, sentence } = compareContracts(to, from).rollback;
   const { problems, notes } = misreadings;
@@ -36,8 +39,7 @@ export function previewRollback({ from, to, takeover, misreadings }: Rollback): 
     sentence,
     ...notes.map(({ message }) => message),
     ...strandedData(from, to),
-    takeover.forgetsLogouts &&
-      "A rollback makes logged-out tokens valid again: run redoubt secret rotate user-key first.",
+    takeover.forgetsLogouts && `${LOGOUTS}.`,
     protectionsSentence(from, to),
   ];
   return { possible: true, sentence: sentences.filter(Boolean).join(" ") };
@@ -54,13 +56,14 @@ export function offerRollback(hash: string, rollback: Rollback): RollbackOffer {
     version: to.version,
     possible,
     sentence: `${possible ? serving : "It cannot be rolled back."} ${sentence}`.trim(),
-    consents: rollbackConsents(from, to),
+    consents: rollbackConsents(rollback),
   };
 }
 
 /** A version that has served may return although it could not be deployed today, but not unnoticed. */
-function rollbackConsents(from: ContractJson, to: ContractJson): Consent[] {
-  const opened = openings(from, to);
+function rollbackConsents({ from, to, takeover }: Rollback): Consent[] {
+  const logouts = takeover.forgetsLogouts ? [consentTo({ where: "contract", field: "users", message: LOGOUTS })] : [];
+  const opened = [...openings(from, to), ...openingsOfAbandoned(takeover.served, to), ...logouts];
   const known = new Set(requiredEdits(from).map(({ where, field }) => `${where} ${field}`));
   const edits = requiredEdits(to)
     .filter(({ where, field }) => !known.has(`${where} ${field}`))

@@ -2,6 +2,7 @@
 import {
   type Consent,
   compareContracts,
+  openingsOfAbandoned,
   problemLine,
   requiredEdits,
   type StoredFindings,
@@ -62,7 +63,9 @@ export class VersionChecks {
     const [before, after] = [this.#sourceOf(current), this.#sourceOf(hash)];
     const { problems: found, notes } = compareContracts(before.contract, after.contract, { isInUse });
     const stored = await this.#misreadings(after);
-    const consents = [...found, ...stored.problems].filter((each): each is Consent => "accept" in each);
+    const consents = [...found, ...openingsOfAbandoned(served, after.contract), ...stored.problems].filter(
+      (each): each is Consent => "accept" in each,
+    );
     const problems = found.filter((each) => !("accept" in each));
     const waived = problems.filter(({ where }) => hasNoClients && where.startsWith("operation "));
     const back = planTakeover([...served, change.contract], before.hash, before.contract, number + 1);
