@@ -144,6 +144,8 @@ function planRerun(regulator: RegulatorState, plan: ReviewPlan, entry: Malformed
   if (logs.held.get(requestId) || isDrill(entry)) return;
   // A reviewer cannot authorise a repair.
   if (operation === REPAIR_OPERATION) return;
+  // The active version may have narrowed its input to keep this very request out.
+  if (!application.operationOf(operation) || application.validate(operation, inputText).length > 0) return;
   const idOf = (key: string): RequestId | undefined =>
     requestIdOf(regulator, { clientId, key, operation, inputDigest });
   const runsAs = idOf(logs.laterRuns.keyOfRun(entry));

@@ -158,7 +158,7 @@ export function startRerun(
 ): PendingRequest | undefined {
   const { application, dependencies, logs, step } = regulator;
   const access = findAccess(application, operation, inputText, clientId);
-  if ("problem" in access) return undefined;
+  if ("problem" in access || application.validate(operation, inputText).length > 0) return undefined;
   const record: AdmittedRecord = {
     kind: "admitted",
     requestId,

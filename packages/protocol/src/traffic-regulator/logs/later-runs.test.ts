@@ -1,5 +1,6 @@
 import type { RequestId, ReviewDecision, ReviewEffects } from "@redoubt/shared";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { application } from "../stage-cast.test-support.ts";
 import { configurationOf, type Dispatched, fails, SERVERS, Stage } from "../stage.test-support.ts";
 
 const MANAGER = "configuration-manager-1";
@@ -206,4 +207,13 @@ test("a preview says that the sender has sent the same again, and an earlier pre
   expect(rejection.preview().resent).toEqual([{ requestId, as: again.requestId, state: "succeeded" }]);
   rejection.decide({ kind: "release", requestIds: [requestId], rerun: true }, earlier.previewId);
   expect(stage.core.logs.L3).toBe(0);
+});
+
+test("a released request is not run under a version that refuses its input", () => {
+  const rejection = new Rejection();
+  expect(rejection.preview().runs).toHaveLength(1);
+  const narrowed = vi.spyOn(application, "validate").mockReturnValue([{ field: "/object", expected: "b", got: "a" }]);
+  onTestFinished(() => narrowed.mockRestore());
+  expect(rejection.preview().runs).toHaveLength(0);
+  expect(rejection.run().requestId).toBe(rejection.requestId);
 });
