@@ -35,11 +35,10 @@ async function hold(cluster: LocalCluster, customer: number, deposits: [client: 
   return { held, states, check: rule.name };
 }
 
-test("a filter limits Apply to all, keys decide the selected rows, and Enter waits for the preview", async ({
+test("@slow a filter limits Apply to all, keys decide the selected rows, and Enter waits for the preview", async ({
   page,
   cluster,
 }) => {
-  test.slow();
   const [dialog, decision] = [page.getByRole("dialog"), page.getByRole("complementary", { name: "Decision" })];
   const { held, states, check } = await hold(cluster, 670, [
     ["picked-a", 5],

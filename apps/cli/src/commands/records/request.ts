@@ -38,6 +38,8 @@ const ms = (value: number | null): string => (value === null ? "–" : value.toF
 function printHistory(history: RequestHistory): void {
   const { operation, client, host, receivedAt, summary, outcome, log, fault } = history;
   print(`${operation} by ${client} from ${host}, ${receivedAt}: ${history.quarantine ? summary : outcome} (${log})`);
+  for (const { requestId, runsAs, by } of history.runs)
+    if (requestId !== runsAs) print(`After the rejection of ${requestId}, ${by ?? "a reviewer"} ran it as ${runsAs}.`);
   if (fault) print(`At fault: ${fault.guilty}. ${fault.sentence}`);
   print("");
   printTable(

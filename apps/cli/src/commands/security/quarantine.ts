@@ -58,7 +58,7 @@ function registerList(quarantine: Command): void {
     if (options.json) return printJson(rows);
     printTable(
       ["request", "operation", "client", "host", "reason", "check", "at", "state"],
-      rows.map((row) => [
+      items.map((row) => [
         shortened(row.requestId),
         row.operation,
         row.client,
@@ -66,7 +66,7 @@ function registerList(quarantine: Command): void {
         row.reason,
         row.reason === "signature" || row.reason === "rule" ? row.check : checkTitle(row.check),
         row.at,
-        row.heldUntil === undefined ? row.state : `${row.state}, held until ${row.heldUntil}`,
+        row.stateTitle.toLowerCase() + (row.heldUntil === null ? "" : `, held until ${row.heldUntil}`),
       ]),
     );
   });
@@ -87,8 +87,14 @@ function registerShow(quarantine: Command): void {
           `${difference.field}: see the expected and the actual value with: redoubt quarantine replay ${requestId}`,
         );
       print(
-        `${[item.conclusion.title, item.verdict.sentence, ...item.conclusion.proof].join("\n")}\n\n${item.title}\nclient ${item.client}, host ${item.host}, ${item.request.receivedAt}\n${item.summary}`,
+        `${[item.conclusion.title, item.verdict.sentence, ...item.conclusion.proof].join("\n")}\n\n${item.title}\nclient ${item.client}${item.clientName === null ? "" : ` (${item.clientName})`}, host ${item.host}, ${item.request.receivedAt}\n${item.summary}`,
       );
+      const { offendingFields, run, who } = item;
+      if (offendingFields.length > 0) print(`offending: ${offendingFields.join(", ")}`);
+      if (who.returned && who.returned.how !== "failed")
+        print(`${who.returned.how} by ${who.returned.by}: ${who.returned.reason}`);
+      if (run?.runsAs)
+        print(`run by ${run.by ?? "a reviewer"} as ${shortened(run.runsAs)}: ${run.replyStatus ?? run.outcome}`);
       if (item.heldUntil !== null)
         print(`held until ${item.heldUntil}: it runs once if released before then, and is rejected otherwise`);
       print(`shadow run: ${item.replay?.sentence ?? "not run"}`);

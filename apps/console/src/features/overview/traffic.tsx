@@ -74,7 +74,7 @@ export const trafficFigures = {
     ],
     note: ({ p50Ms }) => (p50Ms === null ? "no replies" : `p50 ${formatDuration(p50Ms)}`),
     // The percentile is accurate to 10 %.
-    requests: ({ p99Ms }) => (p99Ms === null ? null : ["Slowest requests", { slowerMs: Math.floor(p99Ms * 0.8) }]),
+    requests: ({ p99Ms }) => (p99Ms === null ? null : ["Slowest requests", { slower: Math.floor(p99Ms * 0.8) }]),
   },
   unsafe: {
     title: "Unsafe inputs",

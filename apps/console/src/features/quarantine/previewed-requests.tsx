@@ -4,7 +4,7 @@ import type { UseQueryResult } from "@tanstack/react-query";
 import { plural } from "@/text/format";
 import { inert } from "@/text/inert";
 import { CheckField } from "@/ui/field";
-import type { Sending } from "@/ui/forms/form";
+import { afterPreview } from "@/ui/forms/form";
 import { type FormState, useForm } from "@/ui/forms/use-form";
 import { Badge } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -14,7 +14,7 @@ import { senderOf } from "./words";
 export interface DialogPreview {
   preview: UseQueryResult<Preview>;
   /** For the dialog. Enter waits for the preview, and is not enough for a run that would do something twice. */
-  sending: Pick<Sending<never>, "isWaiting" | "disabledReason">;
+  sending: ReturnType<typeof afterPreview>;
   /** What binds the decision to this preview. */
   terms: { previewId: string | undefined; insist: boolean };
   form: FormState<{ insist: boolean; repeat: boolean }>;
@@ -26,13 +26,12 @@ export function useDialogPreview(question: Parameters<typeof usePreview>[0]): Di
   const form = useForm({ insist: false, repeat: false });
   const { insist, repeat } = form.values;
   const preview = usePreview({ ...question, insist });
-  const { data, isError, isFetching } = preview;
+  const { data } = preview;
   const repeats = data?.resent.filter(({ state }) => state !== "quarantined").length ?? 0;
-  const disabledReason =
-    (isError && "There is no preview.") ||
+  const obstacle =
     (data?.requestIds.length === 0 && "No request is left to decide.") ||
     (repeats > 0 && !repeat && "Confirm the second run above.");
-  const sending = { isWaiting: preview.isPending || isFetching, disabledReason };
+  const sending = afterPreview(preview, obstacle);
   return { preview, sending, terms: { previewId: data?.previewId, insist }, form, repeats };
 }
 

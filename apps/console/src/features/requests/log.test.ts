@@ -1,7 +1,8 @@
+import { createLoader } from "nuqs/server";
 import { expect, test } from "vitest";
-import { addressOfLog, type LogView, logInput, readLogView } from "./log.ts";
+import { addressOfLog, type LogView, logInput, logParsers } from "./log.ts";
 
-const read = (address: string) => readLogView((name) => new URL(address, "http://localhost").searchParams.get(name));
+const read = (address: string) => createLoader(logParsers)(new URL(address, "http://localhost"));
 
 test("filters survive the URL", () => {
   const view: LogView = {
@@ -10,7 +11,7 @@ test("filters survive the URL", () => {
     client: "a&b",
     operation: "transfer",
     status: "4xx",
-    slowerMs: 250,
+    slower: 250,
     from: Date.UTC(2027, 0, 3, 12),
     to: Date.UTC(2027, 0, 3, 12, 5, 0, 7),
   };

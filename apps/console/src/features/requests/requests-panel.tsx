@@ -2,7 +2,7 @@
 import { STATUS_FILTER, shellWord } from "@redoubt/shared";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import Link from "next/link";
-import { useSearchParams } from "next/navigation";
+import { useQueryStates } from "nuqs";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
@@ -12,20 +12,21 @@ import { Button } from "@/ui/button";
 import { PeriodChip } from "@/ui/chart/zoom";
 import { classes } from "@/ui/classes";
 import { TextField } from "@/ui/field";
+import { Form } from "@/ui/forms/form";
+import { useForm } from "@/ui/forms/use-form";
 import { CommandLine } from "@/ui/hash";
 import { Empty, PageHeader } from "@/ui/page";
 import { TypedFilter } from "@/ui/typed-filter";
 import { Unavailable } from "@/ui/unavailable";
-import { useDraft } from "../shell/use-draft";
+import { useFormDraft } from "../shell/use-draft";
 import { Conflicts } from "./conflicts";
-import { addressOfLog, isMilliseconds, type LogView, logInput, logs, readLogView, requestsShown } from "./log";
+import { addressOfLog, isMilliseconds, type LogView, logInput, logParsers, logs, requestsShown } from "./log";
 import { LogTable } from "./log-table";
 import { useFind } from "./use-find";
 
 export function RequestsPanel() {
   const trpc = useTRPC();
-  const parameters = useSearchParams();
-  const view = readLogView((name) => parameters.get(name));
+  const [view] = useQueryStates(logParsers);
   const { log, client } = view;
   const { data, error, dataUpdatedAt } = useQuery({
     ...trpc.requests.search.queryOptions(logInput(view)),
@@ -54,7 +55,7 @@ export function RequestsPanel() {
         }
       />
       <div className="mb-3 flex flex-wrap items-start justify-between gap-x-6 gap-y-2">
-        <Filters view={view} />
+        <Filters />
         <Find />
       </div>
       <Logs view={view} />
@@ -75,13 +76,11 @@ export function RequestsPanel() {
   );
 }
 
-const show = (view: Partial<LogView>) => window.history.replaceState(null, "", addressOfLog(view));
-
 const isFiltered = (view: LogView): boolean => addressOfLog({ ...view, log: "all", internal: false }) !== "/requests";
 
-function Filters({ view }: { view: LogView }) {
-  const { log, internal, client, operation, status, slowerMs, from, to } = view;
-  const change = (part: Partial<LogView>) => show({ ...view, ...part });
+function Filters() {
+  const [view, change] = useQueryStates(logParsers);
+  const { client, operation, status, slower, from, to } = view;
   return (
     <div className="grid grid-cols-2 items-start gap-x-3 gap-y-2 max-sm:w-full sm:flex sm:flex-wrap">
       <TypedFilter
@@ -102,16 +101,19 @@ function Filters({ view }: { view: LogView }) {
       <TypedFilter
         label="Min. duration (ms)"
         className="sm:w-32"
-        value={slowerMs === 0 ? "" : String(slowerMs)}
+        value={slower === 0 ? "" : String(slower)}
         faultOf={(text) => (isMilliseconds(text) && !text.startsWith("0") ? null : "A number from 1.")}
-        onSettle={(text) => change({ slowerMs: Number(text) })}
+        onSettle={(text) => change({ slower: Number(text) })}
       />
       <div className="col-span-2 flex items-center gap-2 empty:hidden sm:mt-[21px]">
         {(from > 0 || to > 0) && (
           <PeriodChip fromMs={from} toMs={to} clearTitle="Any time" onClear={() => change({ from: 0, to: 0 })} />
         )}
         {isFiltered(view) && (
-          <Button look="ghost" onClick={() => show({ log, internal })}>
+          <Button
+            look="ghost"
+            onClick={() => change({ client: "", operation: "", status: "", slower: 0, from: 0, to: 0 })}
+          >
             Clear
           </Button>
         )}
@@ -155,30 +157,22 @@ function Results({ page, view }: { page: LogPage; view: LogView }) {
 
 function Find() {
   const { fault, find, clear } = useFind();
-  const [typed, setTyped] = useDraft("request search", "");
+  const form = useForm({ typed: "" });
+  useFormDraft(form, "request search");
   return (
     <search className="w-full sm:w-64">
-      <form
-        className="flex items-end gap-2"
-        onSubmit={(event) => {
-          event.preventDefault();
-          find(typed);
-        }}
-      >
+      <Form form={form} className="flex items-end gap-2" onSend={({ typed }) => find(typed)}>
         <TextField
           label="Request ID or prefix"
-          value={typed}
+          {...form.field("typed")}
           error={fault ?? undefined}
-          onChange={(event) => {
-            setTyped(event.target.value);
-            clear();
-          }}
+          onInput={clear}
           className="min-w-0 flex-1"
         />
         <Button type="submit" className={fault === null ? "" : "mb-[21px]"}>
           Find
         </Button>
-      </form>
+      </Form>
     </search>
   );
 }

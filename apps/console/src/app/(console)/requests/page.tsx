@@ -1,6 +1,7 @@
 import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
 import type { Metadata } from "next";
-import { logInput, readLogView } from "@/features/requests/log";
+import { createLoader } from "nuqs/server";
+import { logInput, logParsers } from "@/features/requests/log";
 import { RequestsPanel } from "@/features/requests/requests-panel";
 import { manager } from "@/server/manager";
 
@@ -8,9 +9,9 @@ export const metadata: Metadata = { title: "Requests" };
 
 export default async function RequestsPage({ searchParams }: PageProps<"/requests">) {
   const { queryClient, trpc } = await manager();
-  const query = await searchParams;
+  const view = createLoader(logParsers)(await searchParams);
   await Promise.all([
-    queryClient.prefetchQuery(trpc.requests.search.queryOptions(logInput(readLogView((name) => query[name])))),
+    queryClient.prefetchQuery(trpc.requests.search.queryOptions(logInput(view))),
     queryClient.prefetchQuery(trpc.conflicts.list.queryOptions()),
   ]);
   return (
