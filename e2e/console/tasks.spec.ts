@@ -101,7 +101,7 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
     await operator.type("Reason", "an exercise");
     await operator.press("Unblock sender…");
     await operator.pressInDialog("Unblock sender");
-    await expect(operator.page.getByRole("region", { name: "Review" })).toContainText("Released");
+    await expect(operator.page.getByRole("region", { name: "Review" })).toContainText("Unblocked without a run");
   },
   async "confirm an attack"(operator) {
     await operator.open("Quarantine");

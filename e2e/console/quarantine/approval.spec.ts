@@ -46,7 +46,7 @@ async function answer(page: Page, name: "Approve" | "Decline" | "Withdraw"): Pro
 async function withdrawAndLoseReply(page: Page): Promise<void> {
   await page.route(/approvals\.withdraw/, async (route) => {
     await route.fetch();
-    await page.keyboard.press("Escape");
+    await page.getByRole("dialog").getByRole("button", { name: "Cancel" }).click();
     await expect(page.getByRole("dialog")).toHaveCount(0);
     await route.abort();
   });

@@ -51,7 +51,7 @@ test("@slow a filter limits Apply to all, keys decide the selected rows, and Ent
   await decision.getByRole("button", { name: "Run them…" }).click();
   await expect(dialog.locator("tbody tr")).toHaveText([/picked-a/, /picked-a/]);
   await dialog.getByLabel("Reason").fill("a reason that is cancelled");
-  await page.keyboard.press("Escape");
+  await dialog.getByRole("button", { name: "Cancel" }).click();
   await decision.getByRole("button", { name: "Reject…" }).click();
   await expect(dialog.getByLabel("Reason")).toHaveValue("");
 

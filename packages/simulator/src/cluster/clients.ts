@@ -142,6 +142,8 @@ export class SimulatedClient {
   answered(exchange: string, response: Response): void {
     const current = this.#current;
     if (exchange !== this.#exchange || !current) return;
+    const isOfRun = this.#plan.awaitsRuns === true && (response.requestId ?? current.requestId) !== current.requestId;
+    const awaitsRun = this.#plan.awaitsRuns === true && response.status === 403 && !isOfRun;
     if (response.status === 429 || response.status === 503 || response.status === 504) {
       this.#exchange = "";
       this.#dependencies.later(this.#random.between(10, 60), () => {
@@ -150,7 +152,6 @@ export class SimulatedClient {
       return;
     }
     // Held for review: poll until there is a definite answer.
-    const awaitsRun = this.#plan.awaitsRuns && response.status === 403 && response.requestId === current.requestId;
     if (response.status === 202 || awaitsRun) {
       if (!awaitsRun) current.held = true;
       this.#exchange = "";
@@ -159,7 +160,7 @@ export class SimulatedClient {
       });
       return;
     }
-    if (this.#plan.awaitsRuns && response.requestId) current.requestId = response.requestId as RequestId;
+    if (isOfRun) current.requestId = response.requestId as RequestId;
     current.completedAt = this.#dependencies.now();
     current.status = response.status;
     current.replyText = response.replyText;

@@ -1,4 +1,5 @@
 "use client";
+import { isDecided } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
@@ -14,7 +15,7 @@ import { Badge } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { RunResult } from "../quarantine/run-result";
-import { returnText } from "../quarantine/words";
+import { returnText, stateTones } from "../quarantine/words";
 import { AttemptsTable } from "./attempts-table";
 import { CancelRequest } from "./cancel-request";
 import { ClientView } from "./client-view";
@@ -54,6 +55,8 @@ export function RequestPanel({ requestId }: { requestId: string }) {
               </span>
               {data.log === "L1" && data.replyStatus === 202 ? (
                 <Badge tone="accent">Held</Badge>
+              ) : data.log === "L1" && data.quarantine !== null && isDecided(data.quarantine.state) ? (
+                <Badge tone={stateTones[data.quarantine.state]}>{data.quarantine.stateTitle}</Badge>
               ) : (
                 <Badge tone={logTones[data.log]}>{logWords[data.log]}</Badge>
               )}

@@ -15,7 +15,7 @@ import {
 } from "../attribution/index.ts";
 import { append, respond } from "../context.ts";
 import { laneOfFailure, noteAttack } from "../learning/index.ts";
-import { countFailure, noteAnswered, type PendingRequest, reportEvent } from "../logs/index.ts";
+import { countFailure, noteAnswered, type PendingRequest, RERUN_KEY_PREFIX, reportEvent } from "../logs/index.ts";
 import { cancellationResponse, problemResponse } from "../problems.ts";
 import type { AdmittedRecord, Hold, QuarantinedRecord, RespondEffect } from "../types.ts";
 import { heldResponse } from "./holding.ts";
@@ -109,7 +109,9 @@ export function quarantineResponse(
   const { requestId, operation, blamed, check, hold } = entry;
   if (hold) return heldResponse({ requestId, operation, hold });
   if (!blamed && isCancellationCause(check)) return cancellationResponse(check, requestId);
-  if (blamed || check === CLOSED_BEFORE || entry.withheldStatus !== undefined)
+  // The sender of a failed rerun keeps its rejection, and is not asked to send the request again.
+  const isRerun = entry.key.startsWith(RERUN_KEY_PREFIX);
+  if (blamed || isRerun || check === CLOSED_BEFORE || entry.withheldStatus !== undefined)
     return problemResponse("rejected", { requestId, ...rejectionNotice(regulator, entry) });
   if (entry.failure) return failureResponse(regulator, entry);
   return faultResponse(regulator, entry, NEVER_UNDER_THIS_KEY, { requestId, retryAfterSeconds: 60 });

@@ -151,6 +151,7 @@ describe("the sender of a rejected request that a reviewer runs", () => {
     const first = rejection.run();
     rejection.fail(first);
     expect(rejection.poll()).toMatchObject({ state: "rejected", runId: first.requestId });
+    expect(rejection.stage.status(rejection.retry())).toBe(403);
     const second = rejection.run(first.requestId);
     rejection.stage.answerAll(second);
     rejection.expectReplyOf(second);

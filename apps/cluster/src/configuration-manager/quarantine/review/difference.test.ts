@@ -1,7 +1,7 @@
 import type { ContractJson } from "@redoubt/application";
 import { splitMismatch, withMismatch } from "@redoubt/shared";
 import { expect, test } from "vitest";
-import { differenceOf, shownMismatch } from "./difference.ts";
+import { checkedFieldOf, differenceOf, shownMismatch } from "./difference.ts";
 import { MASK } from "./quarantine-payload.ts";
 
 const contracts = [{ objects: { user: { confidential: [{ field: "card" }] } } }] as unknown as ContractJson[];
@@ -38,4 +38,13 @@ test("no value stays in a detail, even if the mismatch was truncated", () => {
   const text = withMismatch("wrong", mismatch);
   expect(splitMismatch(text)).toEqual({ detail: "wrong", mismatch });
   expect(splitMismatch(text.slice(0, -3))).toEqual({ detail: "wrong" });
+});
+
+test.each([
+  ["reply-schema", "reply: /amount: at least 1 expected, got integer -5", "amount of the reply"],
+  ["object-schema", "claim/7: /payee/iban: text expected, got null", "payee.iban of claim/7"],
+  ["only-changes", "field role of user/7 must not change", "role of user/7"],
+  ["conserves", "the sum over account objects must be 2, not 52", undefined],
+])("the offending field of %s", (check, detail, field) => {
+  expect(checkedFieldOf({ check, detail })).toBe(field);
 });

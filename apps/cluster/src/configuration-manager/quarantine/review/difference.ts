@@ -26,6 +26,14 @@ export function differenceOf({
   return field === undefined ? null : { field, expected, actual };
 }
 
+/** The field that a failed check names, if it names one. */
+export function checkedFieldOf(failure: { readonly check: string; readonly detail: string }): string | undefined {
+  if (failure.check !== "reply-schema" && failure.check !== "object-schema")
+    return /^(?:results-in|only-changes)$/.test(failure.check) ? differenceOf(failure)?.field : undefined;
+  const [, object, pointer] = /^(\S+): \/(\S+): /.exec(failure.detail) ?? [];
+  return pointer && `${pointer.replaceAll("/", ".")} of ${object === "reply" ? "the reply" : object}`;
+}
+
 /** Masked like the rest of a replay. */
 export function shownMismatch(mismatch: Mismatch, contracts: readonly ContractJson[], unmask: boolean): Difference {
   const { object, path, expected, actual } = mismatch;

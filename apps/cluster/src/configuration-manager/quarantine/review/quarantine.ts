@@ -12,6 +12,8 @@ import type { ApplicationVersions } from "../../application/versions/application
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { Signatures } from "../signatures/signatures.ts";
 import { type DecisionPlan, type PlanParts, planDecision, underTwoPersonRule } from "./decision-plan.ts";
+import { checkedFieldOf } from "./difference.ts";
+import { evidenceOf } from "./finding.ts";
 import { notFound, Payloads } from "./payloads.ts";
 import { type ItemParts, quarantineItem, toSummary } from "./quarantine-item.ts";
 import { classifyOlderRows, countsOf, toGroup, undecidedOf } from "./quarantine-lists.ts";
@@ -150,14 +152,14 @@ export class Quarantine {
       this.#parts.regulator.preview({ kind: "release", requestIds: idsOf([row]), rerun: false }).catch(() => undefined),
     ]);
     const isSanctioned = row.finding === "attack" || (release?.senders.some(({ losesBlock }) => losesBlock) ?? false);
-    const checked = evidence.difference ? [evidence.difference.field] : [];
+    const checked = checkedFieldOf(evidenceOf(row)) ?? [];
     const samePayload = actor ? await this.shownTo(actor, same.map(toSummary)) : same.map(toSummary);
     const item = {
       ...evidence,
       consequences,
       isSanctioned,
       samePayload,
-      offendingFields: [...offendingFields, ...checked],
+      offendingFields: [offendingFields, checked].flat(),
     };
     const objects = item.did.objects.map(({ object }) => object);
     return (actor && (await this.shownTo(actor, [item], objects))[0]) ?? item;
