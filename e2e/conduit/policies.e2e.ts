@@ -131,3 +131,11 @@ check("requests for an unreadable profile are counted, and not quarantined", [st
     .toContainEqual(expect.objectContaining({ operation: "profile", kind: "unreadable", objectType: "user", total }));
   expect((await cluster.quarantine()).map(({ operation }: Json) => operation)).not.toContain("profile");
 });
+
+check("a rollback to policies that only report needs consent, which is audited", [stopped], async () => {
+  await expect(cluster.redoubt("app", "rollback", "--accept", "policy:user")).rejects.toThrow(
+    "--accept policy:article",
+  );
+  await cluster.redoubt("app", "rollback", "--accept", "policy:user,policy:article,policy:body");
+  expect(JSON.stringify(await cluster.redoubt("audit", "list"))).toContain("accepting policy:user, policy:article");
+});

@@ -1,6 +1,7 @@
-/** The examples of an earlier release deploy unchanged, and today's take over their data. It needs this repository's history. */
+/** The examples of an earlier release deploy with the required edits, and today's take over their data. It needs this repository's history. */
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
@@ -11,9 +12,23 @@ import { check, scratch, step, useCluster } from "../harness/suite.ts";
 
 const RELEASE = "740c09da";
 
+const open = (...names: string[]): string => JSON.stringify(Object.fromEntries(names.map((name) => [name, "open"])));
+const ROUTINES = /^export default defineAcceptance.*$/m;
+const EDITS: readonly (readonly [file: string, from: string | RegExp, to: string])[] = [
+  ["conduit/contract.ts", "limit: 500,", "$& truncate: true,"],
+  ["conduit/acceptance.ts", ROUTINES, `$& $effects: ${open("purge")},`],
+  ["conduit/acceptance.ts", ROUTINES, `$& $policies: ${open("user", "article", "body", "favorite", "comment")},`],
+  ["billing/acceptance.ts", ROUTINES, `$& $effects: ${open("charge")},`],
+  ["billing/acceptance.ts", ROUTINES, `$& $policies: ${open("user", "tenant", "member", "invoice")},`],
+];
+
 const earlier = step(async () => {
   const input = execFileSync("git", ["archive", RELEASE, "examples"], { cwd: projectRoot, maxBuffer: 2 ** 26 });
   execFileSync("tar", ["-x", "--exclude=tsconfig.json", "-C", scratch.data], { input });
+  for (const [file, from, to] of EDITS) {
+    const path = join(scratch.data, "examples", file);
+    writeFileSync(path, readFileSync(path, "utf8").replace(from, to));
+  }
   return join(scratch.data, "examples");
 });
 const current = (name: string): string => join(projectRoot, "examples", name);

@@ -21,7 +21,7 @@ export function operationsOfEndUsers(contract: ContractJson): OperationContract[
 
 export function throughText(operations: readonly OperationContract[]): string {
   const names = operations.slice(0, LISTED_MAX).map(({ name }) => name);
-  return [...names, ...(operations.length > LISTED_MAX ? ["others"] : [])].join(", ");
+  return `${names.join(", ")}${operations.length > LISTED_MAX ? " and others" : ""}`;
 }
 
 export function missingPolicies(contract: ContractJson): ContractProblem[] {
