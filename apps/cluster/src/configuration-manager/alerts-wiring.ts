@@ -13,6 +13,7 @@ import type { Candidate } from "./replication/failover/term.ts";
 import type { BaseParts } from "./links/base-parts.ts";
 import { findingOf, refusalFinding } from "./overview/resources/databases.ts";
 import { type ConsoleAddress, consoleAddressOf } from "./alerts/senders/console-address.ts";
+import type { Role } from "./api/actor.ts";
 import { Pseudonyms } from "./api/pseudonyms.ts";
 import type { DatabaseGuard } from "./storage/database-guard.ts";
 import { secretOf } from "./storage/secret-settings.ts";
@@ -34,11 +35,16 @@ const recordedSubscribers = (data: string): unknown =>
 /** Everybody who can own a subscription. A token counts as disabled when its creator is. */
 export async function subscriberAccounts(people: Pick<People, "list">, tokens: Pick<ApiTokens, "list">) {
   const [users, allTokens] = await Promise.all([people.list(), tokens.list()]);
-  const accounts = users.map(({ email, state }) => ({ name: email, user: email, isDisabled: state === "disabled" }));
+  const accounts = users.map(({ email, state, role }) => ({
+    name: email,
+    user: email,
+    role,
+    isDisabled: state === "disabled",
+  }));
   const byName = new Map(accounts.map((account) => [account.name, account]));
-  const ofTokens = allTokens.flatMap(({ name, createdBy }) => {
+  const ofTokens = allTokens.flatMap(({ name, role, createdBy }) => {
     const creator = byName.get(createdBy);
-    return creator ? [{ ...creator, name: TOKEN_ACTOR + name }] : [];
+    return creator ? [{ ...creator, name: TOKEN_ACTOR + name, role: role as Role }] : [];
   });
   return [...accounts, ...ofTokens];
 }

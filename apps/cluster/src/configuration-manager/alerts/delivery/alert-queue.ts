@@ -4,7 +4,7 @@
  * kinds get each such event instead.
  */
 import { randomUUID } from "node:crypto";
-import type { AlertSubscription, NewDelivery } from "@redoubt/database";
+import type { NewDelivery } from "@redoubt/database";
 import { type GroupNotice, type IncidentGroup, IncidentGrouping, resolvedAtOf, type Silence } from "@redoubt/protocol";
 import type { FeedEvent } from "@redoubt/shared";
 import type { BaseParts } from "../../links/base-parts.ts";
@@ -16,6 +16,8 @@ import type { Subscriber, Subscribers } from "./subscribers/subscribers.ts";
 export const CURSOR = "alerts.through";
 const BATCH_MAX = 500;
 const RETRY_MS = 5_000;
+/** The clock may be set meanwhile. */
+const WAIT_MAX_MS = 60_000;
 
 export interface AlertQueueParts extends BaseParts<"log" | "database" | "feed"> {
   readonly subscribers: Subscribers;
@@ -89,7 +91,7 @@ export class AlertQueue {
         await this.#advance(events, completeUntilMs);
       }
       const nextAtMs = this.#grouping?.nextAtMs ?? null;
-      if (nextAtMs !== null) nextInMs = Math.max(10, nextAtMs - feed.completeUntilMs);
+      if (nextAtMs !== null) nextInMs = Math.min(WAIT_MAX_MS, Math.max(10, nextAtMs - feed.completeUntilMs));
     } catch (error) {
       this.#grouping = undefined;
       nextInMs = RETRY_MS;
@@ -167,7 +169,7 @@ export class AlertQueue {
       });
   }
 
-  #eventDeliveries(event: FeedEvent, subscriptions: readonly AlertSubscription[], now: Date): NewDelivery[] {
+  #eventDeliveries(event: FeedEvent, subscriptions: readonly Subscriber[], now: Date): NewDelivery[] {
     const { clusterName, console } = this.#parts;
     const wanted = subscriptions.filter((subscription) => matches(subscription, event));
     if (wanted.length === 0) return [];

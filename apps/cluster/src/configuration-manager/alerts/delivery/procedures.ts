@@ -13,7 +13,7 @@ import { TRPCError } from "@trpc/server";
 import { z } from "zod";
 import { type Actor, AdministrationError, type AuditTrail } from "../../api/actor.ts";
 import { identifierInput, limitInput, nameInput, reasonInput } from "../../api/inputs.ts";
-import { ownerSeenBy } from "../../api/permissions.ts";
+import { maySeeEvent, ownerSeenBy } from "../../api/permissions.ts";
 import { queryOf, type Route } from "../../api/server.ts";
 import { change, read } from "../../api/trpc.ts";
 import type { Alerts } from "./alerts.ts";
@@ -116,8 +116,14 @@ async function requireOwn(alerts: Alerts, actor: Actor, subscriptionId: string):
   return found;
 }
 
+function requireVisible({ role }: Actor, kinds: readonly FeedEventKind[] = []): void {
+  const hidden = kinds.find((kind) => !maySeeEvent(role, kind));
+  if (hidden) throw new AdministrationError("refused", `Your role (${role}) may not see the event ${hidden}.`, "kinds");
+}
+
 async function update(alerts: Alerts, actor: Actor, input: z.infer<typeof updateInput>): Promise<Subscription> {
   const before = await requireOwn(alerts, actor, input.subscriptionId);
+  requireVisible(actor, input.kinds);
   const { minimumSeverity = before.minimumSeverity, kinds = before.kinds, afterMinutes = before.afterMinutes } = input;
   const { topics = before.topics, repeatMinutes = before.repeatMinutes } = input;
   const filter = { minimumSeverity, kinds, afterMinutes, topics, repeatMinutes };
@@ -148,7 +154,10 @@ export const subscriptionProcedures = (alerts: Alerts) => ({
   list: read("subscription.own").query(({ ctx }) => alerts.list(viewerOf(ctx.actor))),
   add: change("subscription.own", addInput, ({ channel, address: target }) => ({
     subject: `${channel} to ${addressHint(target)}`,
-  })).mutation(({ ctx, input }) => alerts.add(input, ctx.actor)),
+  })).mutation(({ ctx, input }) => {
+    requireVisible(ctx.actor, input.kinds);
+    return alerts.add(input, ctx.actor);
+  }),
   update: change("subscription.own", updateInput, ofOne).mutation(({ ctx, input }) => update(alerts, ctx.actor, input)),
   verify: change("subscription.own", verifyInput, ofOne).mutation(
     onOwn(alerts, (input: z.infer<typeof verifyInput>) => alerts.verify(input)),

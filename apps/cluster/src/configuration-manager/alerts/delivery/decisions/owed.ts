@@ -1,5 +1,5 @@
 /** What a subscriber is owed about an incident, from the present state of both. The queue, the follow-ups and the gate all ask here. Pure. */
-import { type AlertSubscription, type IncidentDelivery, NOT_RETRIED } from "@redoubt/database";
+import { type IncidentDelivery, NOT_RETRIED } from "@redoubt/database";
 import {
   type Finding,
   type IncidentGroup,
@@ -13,6 +13,7 @@ import {
   topicsOf,
 } from "@redoubt/protocol";
 import type { FeedEvent, FeedSeverity } from "@redoubt/shared";
+import { maySeeEvent } from "../../../api/permissions.ts";
 import type { AlertedIncident } from "../alert-deliverer.ts";
 import { type Subscriber, sharesTopic } from "../subscribers/subscribers.ts";
 
@@ -25,9 +26,7 @@ export interface Basis {
   readonly isLate?: boolean;
 }
 
-type Filter = Pick<AlertSubscription, "events" | "minimumSeverity" | "verifiedAt">;
-
-export const isSevereEnough = ({ minimumSeverity }: Filter, severity: FeedSeverity): boolean =>
+export const isSevereEnough = ({ minimumSeverity }: Subscriber, severity: FeedSeverity): boolean =>
   severityRank(severity) >= severityRank(minimumSeverity as FeedSeverity);
 
 /** Whether the incident is among the subscriber's topics, whatever its severity. */
@@ -35,13 +34,13 @@ export const follows = ({ events, topics }: Subscriber, group: IncidentGroup): b
   events.length === 0 && sharesTopic(topics, topicsOf(group));
 
 /** Whether a subscription to specific event kinds matches this event. */
-export function matches(subscription: Filter, event: FeedEvent): boolean {
+export function matches(subscription: Subscriber, event: FeedEvent): boolean {
   const { events, verifiedAt } = subscription;
   // Events from before the address was verified are not sent.
   if (verifiedAt === null || Date.parse(event.at) < verifiedAt.getTime()) return false;
   // Alerts about deliveries would cause a feedback loop.
   if (event.kind === "alert.delivery" || !events.includes(event.kind)) return false;
-  return isSevereEnough(subscription, event.severity);
+  return maySeeEvent(subscription.role, event.kind) && isSevereEnough(subscription, event.severity);
 }
 
 /** The message that the subscriber lacks, and when its delay ends; null if there is none. */

@@ -130,6 +130,28 @@ test("an event that waits for a retry is not sent after its kind was removed", a
   expect([hook.got, await world.rows()]).toMatchObject([[], [{ state: "failed" }]]);
 });
 
+test("audit events reach only subscribers whose role may read them now", async () => {
+  const hook = await openReceiver();
+  const request = { ...FILTER, channel: "webhook", address: hook.url, minimumSeverity: "info" } as const;
+  await expect(callerFor(viewer).add({ ...request, kinds: ["audit.appended"] })).rejects.toThrow("may not see");
+  const id = await world.insert("webhook", hook.url, viewer.name);
+  await world.alerts.update(id, { ...request, kinds: ["audit.appended"] });
+  for (const role of ["auditor", "viewer"] as const) {
+    world.alerts.owners.use(async () => [{ name: viewer.name, user: viewer.name, isDisabled: false, role }]);
+    await world.alerts.owners.sync();
+    await world.manager.feed.record({
+      kind: "audit.appended",
+      severity: "info",
+      entry: 1,
+      actor: "ada",
+      action: "a.b",
+      subject: role,
+    });
+    await world.settle();
+  }
+  expect(hook.got.map((body) => JSON.parse(body).event.subject)).toEqual(["auditor"]);
+});
+
 test("an Alertmanager is not kept firing during a silence", async () => {
   const hook = await openReceiver();
   await world.insert("alertmanager", hook.url);

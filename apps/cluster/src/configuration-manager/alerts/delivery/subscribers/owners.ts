@@ -3,7 +3,7 @@
  * the token: revoking a token after it has set up a cluster must not end the alerts.
  */
 import { serialQueue } from "../../../../runtime/async/promises.ts";
-import { AdministrationError } from "../../../api/actor.ts";
+import { AdministrationError, type Role } from "../../../api/actor.ts";
 import type { ManagerDatabase } from "../../../storage/database.ts";
 import type { DeadChannels } from "../dead-channels.ts";
 import type { HandOver, OwnedSubscriptions, Subscription } from "../types.ts";
@@ -15,6 +15,7 @@ interface Account {
   /** The user's own name, or for an API token that of its creator. */
   readonly user: string;
   readonly isDisabled: boolean;
+  readonly role: Role;
 }
 
 interface OwnerParts {
@@ -50,7 +51,7 @@ export class SubscriptionOwners {
   sync(): Promise<void> {
     const { subscribers, channels, list, onChanged } = this.#parts;
     return this.#inOrder(async () => {
-      await subscribers.setPaused(new Map((await this.#accounts()).map(({ name, isDisabled }) => [name, isDisabled])));
+      await subscribers.setOwners(await this.#accounts());
       for (const { subscriptionId, isPaused, state } of await list())
         if (isPaused && state === "flagged") await channels.removed(subscriptionId, "the subscription is paused");
       onChanged();

@@ -138,7 +138,9 @@ function staff() {
   const disabled = new Set<string>();
   const accounts = [ada.name, "bob@example.org"].map((name) => ({ name, user: name }));
   accounts.push({ name: "token:bob", user: "bob@example.org" });
-  world.alerts.owners.use(async () => accounts.map((each) => ({ ...each, isDisabled: disabled.has(each.user) })));
+  world.alerts.owners.use(async () =>
+    accounts.map((each) => ({ ...each, role: "admin", isDisabled: disabled.has(each.user) })),
+  );
   const people = { disable: async (email: string) => ({ email: disabled.add(email) && email }) as Person };
   const parts = { people, grants: { endFor: async () => ({}) }, owners: world.alerts.owners };
   const disableBob = (handOver?: HandOver) =>

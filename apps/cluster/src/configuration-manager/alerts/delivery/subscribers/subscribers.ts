@@ -1,9 +1,9 @@
 /**
- * Who is alerted of what: each subscription's topics, repeat interval and pause, and the owners whose subscriptions are paused. This is one
+ * Who is alerted of what: each subscription's topics, repeat interval and pause, and the owners' states and roles. This is one
  * setting, which is kept in memory, so that it also applies while the manager's or the login database is down.
  */
 import type { AlertSubscription } from "@redoubt/database";
-import { type AlertTopic, alertTopics } from "@redoubt/shared";
+import { type AlertTopic, alertTopics, type Role, roles } from "@redoubt/shared";
 import { z } from "zod";
 import { serialQueue } from "../../../../runtime/async/promises.ts";
 import type { ManagerDatabase } from "../../../storage/database.ts";
@@ -17,11 +17,16 @@ const optionsSchema = z.object({
   pausedUntil: z.iso.datetime().nullable().optional(),
 });
 const storedSchema = z
-  .object({ options: z.record(z.string(), optionsSchema), pausedOwners: z.array(z.string()) })
-  .catch({ options: {}, pausedOwners: [] });
+  .object({
+    options: z.record(z.string(), optionsSchema),
+    pausedOwners: z.array(z.string()),
+    roles: z.record(z.string(), z.enum(roles)).default({}),
+  })
+  .catch({ options: {}, pausedOwners: [], roles: {} });
 type Stored = z.infer<typeof storedSchema>;
 export type SubscriberOptions = z.infer<typeof optionsSchema>;
-export type Subscriber = AlertSubscription & SubscriberOptions;
+/** `role` is that of its owner. */
+export type Subscriber = AlertSubscription & SubscriberOptions & { readonly role: Role };
 
 /** Whether a subscription to `chosen` gets an incident with `topics`. An empty list stands for all. */
 export const sharesTopic = (chosen: readonly AlertTopic[], topics: readonly AlertTopic[]): boolean =>
@@ -88,30 +93,32 @@ export class Subscribers {
   }
 
   #ifActive(row: AlertSubscription | null): Subscriber | undefined {
-    return row?.verifiedAt && !this.isPaused(row) ? { ...row, ...this.optionsOf(row.id) } : undefined;
+    if (!row?.verifiedAt || this.isPaused(row)) return undefined;
+    // The data folder's administrator has no account.
+    return { ...row, ...this.optionsOf(row.id), role: this.#stored.roles[row.owner] ?? "admin" };
   }
 
   /** @param options those that change; undefined when the subscription is removed */
   setOptions(subscriptionId: string, options: Partial<SubscriberOptions> | undefined): Promise<void> {
-    return this.#change(({ options: { [subscriptionId]: _, ...others }, pausedOwners }) => ({
+    return this.#change(({ options: { [subscriptionId]: _, ...others } }) => ({
       options: options ? { ...others, [subscriptionId]: { ...this.optionsOf(subscriptionId), ...options } } : others,
-      pausedOwners,
     }));
   }
 
   /** An owner who is not listed stays as before: the login database may have been lost. */
-  setPaused(isDisabled: ReadonlyMap<string, boolean>): Promise<void> {
-    return this.#change(({ options, pausedOwners }) => ({
-      options,
+  setOwners(accounts: readonly { name: string; isDisabled: boolean; role: Role }[]): Promise<void> {
+    const isDisabled = new Map(accounts.map(({ name, isDisabled }) => [name, isDisabled]));
+    return this.#change(({ pausedOwners, roles: known }) => ({
+      roles: { ...known, ...Object.fromEntries(accounts.map(({ name, role }) => [name, role])) },
       pausedOwners: [...new Set([...pausedOwners, ...isDisabled.keys()])].filter(
         (name) => isDisabled.get(name) ?? true,
       ),
     }));
   }
 
-  #change(next: (stored: Stored) => Stored): Promise<void> {
+  #change(next: (stored: Stored) => Partial<Stored>): Promise<void> {
     return this.#inOrder(async () => {
-      const stored = next(this.#stored);
+      const stored = { ...this.#stored, ...next(this.#stored) };
       if (JSON.stringify(stored) === JSON.stringify(this.#stored)) return;
       await this.#database.answering(({ settings }) =>
         settings.set(SUBSCRIBERS_SETTING, stored, "manager", new Date()),
