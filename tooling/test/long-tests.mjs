@@ -56,6 +56,7 @@ export const SLOW_UNIT_TESTS = [
   "packages/simulator/src/worlds/derived-reads.test.ts",
   "packages/simulator/src/worlds/index-builds.test.ts",
   "packages/simulator/src/worlds/membership/shrinking.test.ts",
+  "packages/simulator/src/worlds/outages/minority-down.test.ts",
   "packages/simulator/src/worlds/outages/one-down.test.ts",
   "packages/simulator/src/worlds/outages/replica-outages.test.ts",
   "packages/simulator/src/worlds/rival-creations.test.ts",

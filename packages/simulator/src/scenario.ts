@@ -23,7 +23,7 @@ import { checkLearning } from "./checkers/clients/learning.ts";
 import { checkLeases } from "./checkers/masters/leases.ts";
 import { checkTruncations } from "./checkers/masters/truncations.ts";
 import { checkLinearizability } from "./checkers/clients/linearizability.ts";
-import { checkLiveness } from "./checkers/clients/liveness.ts";
+import { checkLiveness, checkServedBeforeHealing } from "./checkers/clients/liveness.ts";
 import { checkOneEffect } from "./checkers/clients/one-effect.ts";
 import { checkReleased } from "./checkers/clients/released.ts";
 import { checkReplay } from "./checkers/replicas/replay.ts";
@@ -214,7 +214,11 @@ function withService(plan: WorldPlan): WorldPlan {
 export function checkWorld(plan: WorldPlan, observation: Observation): Violation[] {
   const isBoard = plan.shape.application === "board";
   const checkers = isBoard ? [...CHECKERS.filter((each) => !BANK_CHECKERS.has(each)), checkBoard] : CHECKERS;
-  return [...checkers.flatMap((checker) => checker(observation)), ...checkStarvation(plan, observation)];
+  return [
+    ...checkers.flatMap((checker) => checker(observation)),
+    ...checkStarvation(plan, observation),
+    ...checkServedBeforeHealing(plan, observation),
+  ];
 }
 
 const describe = ({ operations, decisions, stored }: Observation): string =>

@@ -14,6 +14,8 @@ export interface WorldPlan {
   readonly safetyPhaseMs: number;
   /** Virtual time within which everything must be answered after healing. */
   readonly livenessPhaseMs: number;
+  /** Whether the faults leave a majority, so that everything must be answered before they heal. */
+  readonly isServedBeforeHealing?: boolean;
   /** The behaviours, if any, that compromise this incarnation of this server. */
   readonly behavioursOf: (server: ServerName, life: number) => readonly SeededAdversaryFactory[];
   /** Whether a process's behaviours are intermittent rather than always active. */

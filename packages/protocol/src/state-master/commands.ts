@@ -158,6 +158,7 @@ export function commandBytes(command: MasterCommand): number {
     case "close":
       return 64;
     case "claimPrimary":
+      return 256 + 72 * (command.shortcut?.released?.length ?? 0);
     case "identify":
     case "admit":
     case "mark":

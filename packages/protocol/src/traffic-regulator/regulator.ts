@@ -43,6 +43,7 @@ import {
   onLeaseConfirmed,
   onOutcomes,
   onPrimaryIs,
+  onShortcutIs,
   onReadAnswer,
   onStream,
   onTesterAsked,
@@ -288,6 +289,7 @@ function routeMessage(
       if (message.kind === "stream") onStream(regulator, message);
       else if (message.kind === "outcomes") onOutcomes(regulator, message);
       else if (message.kind === "primaryIs" && message.round !== undefined) onLeaseConfirmed(regulator, message);
+      else if (message.kind === "primaryIs" && message.shortcut) onShortcutIs(regulator, message);
       else if (message.kind === "primaryIs") onPrimaryIs(regulator, message);
       else if (message.kind === "memberMisbehaved") noteMember(regulator, from.server, message);
       return;

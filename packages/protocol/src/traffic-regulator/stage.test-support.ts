@@ -333,8 +333,18 @@ export class Stage {
         return;
       }
       case "claimPrimary": {
-        const { nonce, pause } = message;
-        if (to === MASTERS[0] && this.mastersAnswer && !pause)
+        const { nonce, pause, shortcut } = message;
+        if (to === MASTERS[0] && this.mastersAnswer && shortcut)
+          this.#queued.push(() => {
+            const recorded = { number: shortcut.number, isSuspended: shortcut.released !== undefined };
+            this.message(to, {
+              kind: "primaryIs",
+              server: "traffic-regulator-1",
+              epoch: this.core.epoch,
+              shortcut: recorded,
+            });
+          });
+        else if (to === MASTERS[0] && this.mastersAnswer && !pause)
           this.#queued.push(() => {
             const component = "traffic-regulator" as const;
             this.decide({ kind: "primary", component, server: "traffic-regulator-1", epoch: this.nextSlot, nonce });

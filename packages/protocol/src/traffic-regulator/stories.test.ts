@@ -242,6 +242,13 @@ describe("the paper's scenarios, as transcripts", () => {
       epoch: stage.nextSlot,
       nonce,
     });
+    const shortcut = { number: 0, isSuspended: false };
+    stage.message("state-master-1", {
+      kind: "primaryIs",
+      server: "traffic-regulator-1",
+      epoch: stage.core.epoch,
+      shortcut,
+    });
     expect(stage.dispatches).toHaveLength(2);
     stage.settle("execution-server-1", undefined, [survivor]);
     expect(stage.core.describe(survivor.requestId)).toEqual({ log: "L3", state: "surviving" });

@@ -113,7 +113,8 @@ export type RequestEpochMessage = {
   readonly holder: ServerName;
   readonly members: readonly ServerName[];
   readonly faultsTolerated: number;
-  readonly invalid: readonly ChangeName[];
+  /** A survivor with `ifUnreleased` counts only if the masters know that no reply of it has been released. */
+  readonly invalid: readonly (ChangeName & { readonly ifUnreleased?: true })[];
   /**
    * Applies to these clusters only, not to their whole domains. The sender guarantees that no ticket names their
    * current epoch, which must be `epochMax` and settled. The holder must hold nothing else.
@@ -137,6 +138,15 @@ export type ClaimPrimaryMessage = {
   readonly replaces?: Epoch;
   /** The lease holder repeats its claim to have this recorded. */
   readonly pause?: PauseRecord;
+  /** The same, until `primaryIs` confirms it. */
+  readonly shortcut?: ShortcutClaim;
+};
+/** Suspends or resumes the release of replies that the masters have not verified (docs/internals/protocol.md §4). */
+export type ShortcutClaim = {
+  /** Rises with each change during a lease. With 0, the regulator only asks. */
+  readonly number: number;
+  /** Present for a suspension: the batches that this regulator has released, and that are not verified yet. */
+  readonly released?: readonly Digest[];
 };
 /** Regulator → masters: who holds the lease? */
 export type AskPrimaryMessage = {

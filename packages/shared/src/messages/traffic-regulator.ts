@@ -153,6 +153,8 @@ export type PrimaryIsMessage = {
   readonly epoch: Epoch;
   /** Repeats that of the question. Only such an answer is never stale. */
   readonly round?: string;
+  /** Answers a claim about the shortcut, with the number of the last one that is recorded. */
+  readonly shortcut?: { readonly number: number; readonly isSuspended: boolean };
 };
 
 /**

@@ -36,6 +36,7 @@ import { replacements } from "./membership/replacements.ts";
 import { returns } from "./membership/returns.ts";
 import { shrinkingMasters, shrinkingReplicas } from "./membership/shrinking.ts";
 import { elections } from "./outages/elections.ts";
+import { MINORITY_WORLDS } from "./outages/minority-down.ts";
 import { overtaken } from "./outages/overtaking.ts";
 import { pausedTakeovers } from "./outages/pauses.ts";
 import { powerCuts } from "./outages/power-cuts.ts";
@@ -88,6 +89,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   ...JOIN_WORLDS,
   "joined-survivors": joinedSurvivors,
   "late-batches": lateBatches,
+  ...MINORITY_WORLDS,
   "narrow-window": withNarrowWindow,
   overtaking: overtaken,
   "paused-takeovers": pausedTakeovers,

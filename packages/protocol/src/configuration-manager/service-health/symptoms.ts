@@ -63,7 +63,12 @@ export function symptomsOf(sample: ServiceSample): Symptom[] {
     symptoms.push({ kind: "quorum", title: "no traffic regulator accepts requests", detail });
   }
   if (isBelowQuorum && symptoms.length === 0) {
-    const detail = "the traffic regulator cannot reach enough state replicas or masters and answers 503";
+    const down = groups.find(({ component }) => component === "state-replica")?.missing ?? [];
+    // Every group has its quorum, so a settlement waits for a replica that may hold a released change.
+    const detail =
+      down.length > 0
+        ? `the traffic regulator answers 503, and needs ${down.join(" or ")} to decide a change that was in flight: start or replace it`
+        : "the traffic regulator cannot reach enough state replicas or masters and answers 503";
     symptoms.push({ kind: "quorum", title: "quorum is unavailable", detail });
   }
   if (stalledMs >= STALLED_MS) {

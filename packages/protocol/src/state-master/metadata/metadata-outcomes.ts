@@ -23,6 +23,7 @@ import {
   type MetadataState,
   NONCES_MAX,
 } from "./metadata-state.ts";
+import { applyShortcut } from "./shortcut.ts";
 
 const NO_VERSION: ParentReference = { number: 0, epoch: 0, c1: ZERO_DIGEST };
 
@@ -157,9 +158,10 @@ export function applyClaimPrimary(
   slot: Slot,
   applied: Applied,
 ): void {
-  const { component, server, nonce, pause } = command;
+  const { component, server, nonce, pause, shortcut } = command;
   const lease = state.leases.get(component);
   if (pause && lease?.nonce === nonce && pause.version > (state.pause?.version ?? 0)) state.pause = pause;
+  if (shortcut && lease?.nonce === nonce) applyShortcut(state, shortcut, slot);
   if (state.nonces.has(nonce) || lease?.epoch === slot || !mayTake(lease, command)) return;
   state.nonces.add(nonce);
   trimOldest(state.nonces, NONCES_MAX);

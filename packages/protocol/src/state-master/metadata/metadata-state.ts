@@ -83,8 +83,20 @@ export interface MetadataState {
   /** Nonces granted before, the newest {@link NONCES_MAX}: a claim that arrives late must not take the lease back. */
   readonly nonces: Set<string>;
   pause?: PauseRecord;
+  /** Absent until the first suspension. */
+  shortcut?: ShortcutState;
   /** Absent until the first mark. */
   retention?: RetentionState;
+}
+
+export interface ShortcutState {
+  /** The regulator's lease and the number of the last claim that was recorded. */
+  readonly lease: Epoch;
+  readonly number: number;
+  /** The slot that ended the last suspension. */
+  readonly resumedAt: Slot;
+  /** Of the pending batches of the epochs after this one, only these have been released. */
+  readonly suspension?: { readonly after: Epoch; readonly released: readonly Digest[] };
 }
 
 export interface RetentionState {

@@ -10,13 +10,15 @@ import {
   type RequestEpochMessage,
   type RequestId,
   type ServerName,
+  type ShortcutClaim,
   type ToStateMaster,
 } from "@redoubt/shared";
 import type { Sender } from "../../core.ts";
-import type { MasterCommand } from "../commands.ts";
+import { type MasterCommand, toMasterChange } from "../commands.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
 import { isOpeningOutdated, isValidOpening } from "../metadata/metadata-epochs.ts";
 import { mayTake } from "../metadata/metadata-outcomes.ts";
+import { describeShortcut, unreleasedIn } from "../metadata/shortcut.ts";
 import { SettlementDriver } from "../settlement/settlement-driver.ts";
 import type { ChecksumAudit } from "./checksum-audit.ts";
 import { Closings } from "./closings.ts";
@@ -164,7 +166,8 @@ export class Primary {
         this.#sendOutcomes(from, message.requests.slice(0, OUTCOMES_MAX));
         break;
       case "claimPrimary":
-        this.#claimPrimary(from, message);
+        if (message.shortcut) this.#claimShortcut(from, message, message.shortcut);
+        else this.#claimPrimary(from, message);
         break;
       case "askPrimary":
         if (message.round === undefined) this.#sendPrimary(from);
@@ -205,9 +208,15 @@ export class Primary {
 
   #requestEpoch(from: Sender, message: RequestEpochMessage): void {
     if (!this.#mayOrder(from)) return;
-    const { clusters, epochMax, holder, members, faultsTolerated, invalid, part } = message;
+    const { clusters, epochMax, holder, members, faultsTolerated, part } = message;
+    const { state } = this.#context;
+    const isUnreleased = unreleasedIn(state);
+    const invalid = message.invalid.flatMap(({ ifUnreleased, ...name }) => {
+      const survivor = state.survivors.get(name.digest);
+      return !ifUnreleased || (survivor && isUnreleased(toMasterChange(survivor))) ? [name] : [];
+    });
     const opening = { clusters, epochMax, holder, members, faultsTolerated, invalid, ...(part ? { part } : {}) };
-    if (!isValidOpening(opening) || isOpeningOutdated(this.#context.state, opening)) return;
+    if (!isValidOpening(opening) || isOpeningOutdated(state, opening)) return;
     this.#context.propose({ kind: "openEpoch", ...opening });
   }
 
@@ -254,6 +263,15 @@ export class Primary {
     }));
     const horizon = this.#context.state.retention?.horizon;
     this.#context.send("traffic-regulator", to, { kind: "outcomes", outcomes, ...(horizon && { horizon }) });
+  }
+
+  #claimShortcut({ server }: Sender, message: ClaimPrimaryMessage, { number }: ShortcutClaim): void {
+    const { state } = this.#context;
+    const lease = state.leases.get("traffic-regulator");
+    if (lease?.server !== server || lease.nonce !== message.nonce) return;
+    const answer = { kind: "primaryIs", server, epoch: lease.epoch, shortcut: describeShortcut(state) } as const;
+    if (number > answer.shortcut.number) this.#context.propose({ ...message, server });
+    else this.#context.send("traffic-regulator", server, answer);
   }
 
   #claimPrimary(from: Sender, { component, nonce, replaces, pause }: ClaimPrimaryMessage): void {

@@ -22,6 +22,7 @@ import {
   isInSettledEpochs,
   type OpenEpoch,
 } from "../metadata/metadata-state.ts";
+import { unreleasedIn } from "../metadata/shortcut.ts";
 import { PromisedPages } from "./promised-pages.ts";
 import { classify, type SettledCluster, type Settlement, settledCluster } from "./settlement.ts";
 import { checkList } from "./settlement-list.ts";
@@ -216,6 +217,7 @@ export class SettlementDriver {
       isInvalid: (digest) => open.invalid.has(digest),
       isDecided: (change) => isDecided(state, change),
       isCurrent: (change) => isInSettledEpochs(state, change),
+      isUnreleased: unreleasedIn(state),
     });
   }
 }

@@ -34,6 +34,7 @@ function settle(setting: Setting): Settlement {
     faulty: new Set(faulty),
     isInvalid: (digest) => invalid.includes(digest),
     isDecided: ({ manifest }) => manifest.some(({ requestId }) => decided.includes(requestId)),
+    isUnreleased: () => false,
     isCurrent: ({ digest }) => !stale.includes(digest),
   };
   return classify(question);

@@ -5,7 +5,7 @@
  * A reply can have been released only if its change is durable on *every* replica of every cluster that it touches, or
  * if the masters verified it. So a change that t+1 promised replicas lack (at least one of them correct) was not
  * released and can be aborted. A change that t+1 replicas hold in every cluster can be verified later and survives. In
- * between, one more list is needed.
+ * between, it is aborted if the regulator has recorded that it was not released. Otherwise one more list is needed.
  *
  * Suppose s replicas gave no list because they were evicted or proved faulty by an invalid one. They count among the t
  * faulty replicas, so at most t−s of the rest are faulty, and t+1−s of them include a correct one.
@@ -40,6 +40,8 @@ export interface SettlementQuestion {
   readonly isDecided: (change: MasterChange) => boolean;
   /** Every epoch the change names still counts (not settled past without it). */
   readonly isCurrent: (change: MasterChange) => boolean;
+  /** No reply of it has been released, and none will be unless it is verified. */
+  readonly isUnreleased: (change: MasterChange) => boolean;
 }
 
 export type Settlement =
@@ -112,7 +114,7 @@ function prospectByCopies(
     if (lacking >= cluster.faultsTolerated + 1 - evictedCountOf(question, cluster)) return "void";
     if (copies.length < cluster.faultsTolerated + 1) prospect = "waits";
   }
-  return prospect;
+  return prospect === "waits" && question.isUnreleased(change) ? "void" : prospect;
 }
 
 /**

@@ -2,7 +2,7 @@
  * Pending requests for new epochs (docs/internals/protocol.md §4). Requests for one domain are merged, and retried until the
  * decision stream shows that the domain has been replaced.
  */
-import type { ChangeName, ClusterRange, Epoch, ServerName } from "@redoubt/shared";
+import type { ClusterRange, Epoch, RequestEpochMessage, ServerName } from "@redoubt/shared";
 import { replicationDegree } from "../../quorum.ts";
 import { eachCluster, toRanges } from "../../ranges.ts";
 import { isPrimary } from "../context.ts";
@@ -15,11 +15,13 @@ const INVALID_MAX = 256;
 /** An opened epoch that is not settled by then is opened again. */
 const UNSETTLED_MS = 3_000;
 
+type InvalidChange = RequestEpochMessage["invalid"][number];
+
 interface EpochChange {
   reason: string;
   /** Requested because of a failure. Other requests are dropped as soon as the domain is usable again. */
   explicit: boolean;
-  readonly invalid: Map<string, ChangeName>;
+  readonly invalid: Map<string, InvalidChange>;
   /** Other domains to be joined with this one. */
   readonly joined: Set<Domain>;
   sentAt: number;
@@ -54,7 +56,7 @@ export function requestEpochChange(
   regulator: LeasesContext,
   domain: Domain,
   reason: string,
-  options: { readonly invalid?: ChangeName; readonly join?: readonly Domain[] } = {},
+  options: { readonly invalid?: InvalidChange; readonly join?: readonly Domain[] } = {},
 ): void {
   const epochChange = regulator.leases.epochChanges.add(domain, reason, true);
   const { invalid, join } = options;

@@ -27,6 +27,7 @@ import { recoverRun } from "./intake.ts";
 import { askOutcome } from "./master-queries.ts";
 import { closedByMasters, expire, isBeforeHorizon, resolveAborted } from "./outcomes.ts";
 import { applyVerified } from "./release/answers.ts";
+import { reviewShortcut } from "./release/shortcut.ts";
 import { noteSurvivors } from "./release/survivors.ts";
 import type { LifecycleContext } from "./state.ts";
 import { hasFailure, noteLostAttempt } from "./timeouts/attempt-limit.ts";
@@ -148,6 +149,7 @@ function onPrimary(regulator: LifecycleContext, decision: Extract<Decision, { ki
     link.granted(regulator.step.now);
     regulator.epoch = decision.epoch;
     sendTicketKeys(regulator);
+    reviewShortcut(regulator);
     reviewPlacement(regulator);
     return;
   }
@@ -200,6 +202,7 @@ function onSettled(regulator: LifecycleContext, decision: Extract<Decision, { ki
   const { clusters, epoch, survivors } = decision;
   regulator.leases.placement.settle(epoch, clusters);
   noteSurvivors(regulator, decision);
+  regulator.lifecycle.shortcut.settled(clusters, survivors);
   const kept = new Map(survivors.map((change) => [change.requestId, change]));
   const requests = [...regulator.logs.allPending()].filter(({ home }) => inRanges(clusters, home));
   const isBlameless = !hasFailure(requests);
@@ -254,6 +257,7 @@ function checkAgain(regulator: LifecycleContext, clusters: readonly ClusterRange
 function onVerified(regulator: LifecycleContext, decision: VerifiedDecision): void {
   const { logs, lifecycle } = regulator;
   const { digest } = decision.change;
+  lifecycle.shortcut.released.delete(digest);
   if (!decision.readOnly) {
     settleChange(regulator, logs.pending(decision.change.requestId), digest);
     lifecycle.ancestors.verified(digest, decision.clusters);

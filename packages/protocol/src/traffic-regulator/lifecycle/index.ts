@@ -39,6 +39,7 @@ export { onLeaseConfirmed, onReadAnswer } from "./reads/answers.ts";
 export { advanceDerivedReads } from "./reads/rounds.ts";
 export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";
 export { onTesterAsked } from "./release/designations.ts";
+export { onShortcutIs } from "./release/shortcut.ts";
 export { createLifecycleState, type LifecycleContext, type LifecycleState } from "./state.ts";
 export { answerBelowQuorum, overdueMs, refuseBelowQuorum } from "./timeouts/quorum.ts";
 export { markActivity, runDueTimers, runMaintenance } from "./timeouts/retries.ts";

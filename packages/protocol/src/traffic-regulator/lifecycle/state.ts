@@ -15,6 +15,7 @@ import type { KeyQuota } from "./key-quota.ts";
 import { DerivedReads } from "./reads/state.ts";
 import { Ancestors } from "./release/ancestors.ts";
 import { Retests } from "./release/designations.ts";
+import { Shortcut } from "./release/shortcut.ts";
 import { Survivors } from "./release/survivors.ts";
 import { Deadlines } from "./timeouts/deadlines.ts";
 import { QuorumWatch } from "./timeouts/quorum.ts";
@@ -28,6 +29,7 @@ export interface LifecycleState {
   readonly retests: Retests;
   readonly ancestors: Ancestors<PendingRequest>;
   readonly survivors: Survivors;
+  readonly shortcut: Shortcut;
   readonly dispatches: DispatchQueues;
   readonly reads: DerivedReads;
   readonly deadlines: Deadlines<PendingRequest>;
@@ -69,6 +71,7 @@ export const createLifecycleState = (quota: KeyQuota, windowScale: number | unde
   retests: new Retests(),
   ancestors: new Ancestors(),
   survivors: new Survivors(),
+  shortcut: new Shortcut(),
   dispatches: new DispatchQueues(),
   reads: new DerivedReads(),
   deadlines: new Deadlines(),

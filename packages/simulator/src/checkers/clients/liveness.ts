@@ -1,6 +1,7 @@
 /** After the faults are healed every request gets its answer: no honest client is left waiting or wrongly rejected. */
 import { isOutcome } from "../../observation/failure-responses.ts";
-import type { Checker, Violation } from "../../observation/observation.ts";
+import type { Checker, Observation, Violation } from "../../observation/observation.ts";
+import type { WorldPlan } from "../../world-plan.ts";
 
 export const checkLiveness: Checker = ({ operations, mayFrame = false }) => {
   const violations: Violation[] = [];
@@ -23,3 +24,13 @@ export const checkLiveness: Checker = ({ operations, mayFrame = false }) => {
   }
   return violations;
 };
+
+/** While a majority of every component is up, no request waits for the others to return. */
+export function checkServedBeforeHealing(
+  { isServedBeforeHealing, safetyPhaseMs }: Pick<WorldPlan, "isServedBeforeHealing" | "safetyPhaseMs">,
+  { operations }: Pick<Observation, "operations">,
+): Violation[] {
+  const late = isServedBeforeHealing && operations.find(({ completedAt = Infinity }) => completedAt > safetyPhaseMs);
+  const detail = late && `operation ${late.id} (${late.operation} by ${late.client}) waited for a server that was down`;
+  return detail ? [{ invariant: "liveness", detail }] : [];
+}

@@ -32,6 +32,7 @@ import { retryAfter } from "../timeouts/timers.ts";
 import { designate } from "./designations.ts";
 import { isDiverged, judgeRelease, type ReleaseJudgement } from "./release.ts";
 import { askForReply, findReply, keepReply } from "./reply-texts.ts";
+import { mayUseShortcut, noteSilent } from "./shortcut.ts";
 import { onSurvivorVerdict } from "./survivors.ts";
 
 /** How long answers may diverge before the server is judged. Evidence arrives within 20 ms of a change. */
@@ -197,7 +198,7 @@ export function judge(regulator: LifecycleContext, request: PendingRequest): Rel
   const judgement = judgeRelease({
     profile: regulator.wanted?.profile ?? "optimized",
     faultsTolerated: Math.floor((attempt.homeMembers.length - 1) / 2),
-    readOnly: request.isForReadBatch && request.survivor === undefined,
+    readOnly: isInReadBatch(request),
     homeMembers: attempt.homeMembers,
     members: attempt.members,
     votes: attempt.votes,
@@ -209,8 +210,15 @@ export function judge(regulator: LifecycleContext, request: PendingRequest): Rel
     verified: verified && { digest: verified.change.digest, replyDigest: verified.replyDigest },
     isSettled: (digest) => regulator.lifecycle.ancestors.has(digest),
   });
-  return isHeldBack(regulator, judgement) ? { kind: "needVerdicts" } : judgement;
+  if (isHeldBack(regulator, judgement)) return { kind: "needVerdicts" };
+  const isShortcut = judgement.kind === "release" && judgement.by === "all-members" && !isInReadBatch(request);
+  return isShortcut && !mayUseShortcut(regulator)
+    ? { kind: "needMembers", changeDigest: judgement.changeDigest, missing: [] }
+    : judgement;
 }
+
+const isInReadBatch = ({ isForReadBatch, survivor }: PendingRequest): boolean =>
+  isForReadBatch && survivor === undefined;
 
 /** A batch whose abort was requested may already be aborted, and one with a released reply must never be. */
 function isHeldBack({ attribution: { fates } }: LifecycleContext, judgement: ReleaseJudgement): boolean {
@@ -244,6 +252,8 @@ export function judgeAndAct(regulator: LifecycleContext, request: PendingRequest
       awaitAncestors(regulator, request, judgement.ancestors);
       return;
     case "needMembers":
+      for (const member of judgement.missing)
+        if (!isHeardWithin(regulator, member, SILENT_MS)) noteSilent(regulator, member);
       if (!request.isForReadBatch && regulator.step.now >= regulator.lifecycle.expeditedAt + EXPEDITE_REPEAT_MS)
         escalateIfSilent(regulator, request, judgement.missing);
       return;
@@ -265,6 +275,8 @@ function release(
     }
     return;
   }
+  if (by === "all-members" && !isInReadBatch(request))
+    regulator.lifecycle.shortcut.released.set(changeDigest, request.home);
   request.ending = { kind: "reply", reply, changeDigest, by };
   advance(regulator, request, "released");
 }

@@ -18,6 +18,7 @@ import { inRanges } from "../../../ranges.ts";
 import type { AttributionState } from "../../attribution/index.ts";
 import { askMember, type Domain, isUsable, type LeasesContext, requestEpochChange } from "../../leases/index.ts";
 import type { RequestLogs } from "../../logs/index.ts";
+import { isShortcutSuspended, type Shortcut } from "./shortcut.ts";
 
 /** Pending requests ask for their own verdicts, so only survivors that are still undecided after this long need more. */
 const OVERDUE_MS = 1_500;
@@ -44,6 +45,10 @@ export class Survivors {
     return false;
   }
 
+  get isDisputed(): boolean {
+    return [...this.byDigest.values()].some(({ objections }) => [...objections.values()].some(({ size }) => size > 0));
+  }
+
   requestIds(): RequestId[] {
     return [...this.byDigest.values()].flatMap(({ names }) => names.map(({ requestId }) => requestId));
   }
@@ -51,7 +56,7 @@ export class Survivors {
 
 /** What this file needs of the regulator. */
 interface SurvivorContext extends LeasesContext {
-  readonly lifecycle: { readonly survivors: Survivors };
+  readonly lifecycle: { readonly survivors: Survivors; readonly shortcut: Shortcut };
   readonly attribution: Pick<AttributionState, "fates">;
   readonly logs: RequestLogs;
 }
@@ -126,10 +131,13 @@ export function onSurvivorVerdict(
   const count = (isBasic ? wanted.acceptanceTestServers : domain.members).filter((server) =>
     objections.has(server),
   ).length;
-  const isDeadlocked = regulator.step.now >= survivor.overdueAt + DISPUTE_MS && isOwn(regulator, survivor);
+  const isLate = regulator.step.now >= survivor.overdueAt + DISPUTE_MS;
+  const isDeadlocked = isLate && (isOwn(regulator, survivor) || isShortcutSuspended(regulator));
   const needed = weakQuorum(isBasic ? (wanted.acceptanceFaultsTolerated ?? 0) : domain.faultsTolerated);
   if (count < (isDeadlocked ? 1 : needed)) return;
   if (regulator.step.now < survivor.overdueAt || domain.epoch !== survivor.epoch) return;
+  // An earlier regulator may have released a disputed batch, which only the masters can rule out.
+  const invalid = count >= needed || isOwn(regulator, survivor) ? name : { ...name, ifUnreleased: true as const };
   if (regulator.attribution.fates.invalidate(changeDigest))
-    requestEpochChange(regulator, domain, "a surviving batch failed its acceptance test", { invalid: name });
+    requestEpochChange(regulator, domain, "a surviving batch failed its acceptance test", { invalid });
 }

@@ -9,6 +9,7 @@ import { type BaseContext, respond } from "../../context.ts";
 import { askMember, isHeard } from "../../leases/index.ts";
 import type { PendingRequest } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
+import { mayUseShortcut } from "../release/shortcut.ts";
 import type { LifecycleContext } from "../state.ts";
 
 /** Longer than an election plus a settlement with one member missing. */
@@ -97,7 +98,8 @@ function isQuorumMissing(regulator: LifecycleContext): boolean {
   const unsettledMs = now - quorum.settledAt;
   const areMastersStuck = now - quorum.decidedAt >= STALLED_MS;
   if (heard < wanted.members.length) return unsettledMs >= STALLED_MS || areMastersStuck;
-  // While every member is reachable, only a settlement needs the masters.
+  if (areMastersStuck && !mayUseShortcut(regulator)) return true;
+  // Otherwise only a settlement needs the masters.
   return unsettledMs >= (areMastersStuck ? STALLED_MS : SLOW_SETTLEMENT_MS);
 }
 

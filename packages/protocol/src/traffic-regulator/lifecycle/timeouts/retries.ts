@@ -39,6 +39,7 @@ import { DIVERGENCE_MS, judge, SILENT_MS } from "../release/answers.ts";
 import { designate } from "../release/designations.ts";
 import type { ReleaseJudgement } from "../release/release.ts";
 import { askForReply } from "../release/reply-texts.ts";
+import { reviewShortcut } from "../release/shortcut.ts";
 import { askAboutSurvivors } from "../release/survivors.ts";
 import type { LifecycleContext } from "../state.ts";
 import { onDeadline } from "./missed-deadlines.ts";
@@ -246,6 +247,7 @@ export function runMaintenance(regulator: LifecycleContext): void {
   if (isPrimary(regulator) && regulator.leases.placement.domains.every((domain) => domain.settled && domain.epoch > 0))
     startGenesis(regulator);
   watchQuorum(regulator);
+  reviewShortcut(regulator, regulator.lifecycle.survivors.isDisputed);
   askAboutSurvivors(regulator);
   expireRuns(regulator);
   if (moveLeases(regulator)) dispatchWaiting(regulator);
@@ -285,7 +287,10 @@ export function markActivity({ lifecycle, step: { now } }: LifecycleContext): vo
 }
 
 const isIdle = (regulator: LifecycleContext): boolean =>
-  regulator.logs.counts.L3 === 0 && isPrimary(regulator) && regulator.leases.epochChanges.pending.size === 0;
+  regulator.logs.counts.L3 === 0 &&
+  isPrimary(regulator) &&
+  regulator.leases.epochChanges.pending.size === 0 &&
+  regulator.lifecycle.shortcut.isConfirmed;
 
 function gauges(regulator: LifecycleContext): Record<string, number> {
   const { L1, L2, L3 } = regulator.logs.counts;
