@@ -239,7 +239,10 @@ function roleReporter(core: StateMaster, { server }: ComponentBasis): () => void
     if (core.isPrimary === wasPrimary) return;
     wasPrimary = !wasPrimary;
     const message = wasPrimary ? "this master is now the primary" : "this master is no longer the primary";
-    server.log.info({ decidedThrough: core.decidedThrough }, message);
+    server.log.info(
+      { decidedThrough: core.decidedThrough, ...(wasPrimary && { reason: core.primaryBecause }) },
+      message,
+    );
     server.healthChanged();
   };
 }

@@ -153,6 +153,10 @@ class StateMasterCore implements StateMaster {
     return Math.min(this.#paxos.wakeAt, this.#primary.flushAt, this.#nextMaintenanceAt());
   }
 
+  get primaryBecause(): string {
+    return this.#paxos.leadingBecause;
+  }
+
   get isPrimary(): boolean {
     return this.#isPrimary;
   }

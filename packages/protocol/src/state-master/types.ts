@@ -213,6 +213,8 @@ export interface StateMaster extends CheckpointedCore<StateMasterInput, StateMas
   status(): StateMasterStatus;
   /** True while this master is the primary: the Paxos leader with everything older applied. */
   readonly isPrimary: boolean;
+  /** Why it last became the primary. */
+  readonly primaryBecause: string;
   /** The primary this master believes in; empty during elections. */
   readonly primary: ServerName;
   readonly decidedThrough: Slot;

@@ -5,7 +5,7 @@
  */
 import { type Ballot, type PaxosEntry, type ServerName, type Slot, unreachable } from "@redoubt/shared";
 import { areBallotsEqual, compareBallots } from "./ballot.ts";
-import type { Machine, MessageOf } from "./machine.ts";
+import { type Machine, type MessageOf, NO_LEADER } from "./machine.ts";
 import { cutAtMembership, voterIdOf, senderIdentity } from "./membership.ts";
 import { Candidacy, Proposer } from "./proposer.ts";
 import { countVotes, fillSlots, proposeAgain, sendHeartbeat } from "./replication.ts";
@@ -171,6 +171,8 @@ function startLeading<Command>(machine: Machine<Command>, candidacy: Candidacy<C
   const proposer = new Proposer<Command>(ballot, machine.masters, machine.others, barrier, machine.now);
   machine.role = { kind: "leader", proposer };
   machine.term += 1;
+  machine.leadingBecause = machine.electionCause;
+  machine.electionCause = NO_LEADER;
   const entries: PaxosEntry<Command>[] = [];
   const under = mastersSlot === 0 ? {} : { under: mastersSlot };
   for (let slot = decidedThrough + 1; slot <= barrier; slot++) {

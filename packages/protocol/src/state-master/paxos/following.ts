@@ -18,7 +18,7 @@ function acknowledgeLeader<Command>(
   isResting = false,
 ): boolean {
   const { promised } = machine.log;
-  machine.heardLeader(from);
+  machine.heardLeader(from, isResting);
   if (compareBallots(ballot, promised) < 0) {
     machine.send(from, { kind: "accepted", ballot, granted: false, promised, slots: [], ...senderIdentity(machine) });
     return false;
@@ -124,5 +124,7 @@ export function onDecided<Command>(
 /** The current leader is stopping and transfers leadership to this master. */
 export function onTakeOver<Command>(machine: Machine<Command>, from: ServerName, ballot: Ballot): void {
   const isOfLeader = machine.role.kind === "follower" && machine.leader === from;
-  if (isOfLeader && compareBallots(ballot, machine.log.promised) >= 0) startCandidacyAtOnce(machine);
+  if (!isOfLeader || compareBallots(ballot, machine.log.promised) < 0) return;
+  machine.electionCause = `${from} handed over`;
+  startCandidacyAtOnce(machine);
 }

@@ -27,6 +27,8 @@ import { PAXOS_LIMITS } from "./timing.ts";
 
 export type MessageOf<Kind extends PaxosMessage["kind"]> = Extract<PaxosMessage, { readonly kind: Kind }>;
 
+export const NO_LEADER = "no primary was known";
+
 export type Role<Command> =
   | { readonly kind: "follower"; readonly electionAt: number }
   | { readonly kind: "preVote" | "candidate"; readonly candidacy: Candidacy<Command> }
@@ -44,6 +46,9 @@ export class Machine<Command> {
   leader: ServerName | undefined;
   /** When a leader was last heard from. */
   leaderAt = Number.NEGATIVE_INFINITY;
+  /** Why this master stands for election, and why it did when it last won. */
+  electionCause = NO_LEADER;
+  leadingBecause = NO_LEADER;
   /** Multiplier of the election timeout, above 1 while the leader is idle. */
   #timeoutFactor = 1;
   readonly #backoff = new ElectionBackoff();
@@ -173,13 +178,17 @@ export class Machine<Command> {
 
   /** Called when the leader has been silent for too long. */
   giveUpLeader(): void {
-    if (this.leader !== undefined && !this.#isLeaderCutOff) this.#backoff.gaveUp(this.leader);
+    if (this.leader === undefined) return;
+    if (!this.#isLeaderCutOff) this.#backoff.gaveUp(this.leader);
+    this.electionCause = this.#isLeaderCutOff
+      ? `the connection to ${this.leader} closed`
+      : `${this.leader} was silent for ${Math.round(this.now - this.leaderAt)} ms`;
     this.leader = undefined;
   }
 
   /** Records a message that only a leader sends, even if that leader has been deposed. */
-  heardLeader(server: ServerName): void {
-    this.#backoff.heard(server, this.now);
+  heardLeader(server: ServerName, isResting: boolean): void {
+    this.#backoff.heard(server, this.now, isResting);
   }
 
   /** Becomes a follower, of nobody in particular when `leader` is undefined. What was queued is dropped. */
@@ -187,12 +196,16 @@ export class Machine<Command> {
     this.leader = leader;
     this.#isLeaderCutOff = false;
     this.#timeoutFactor = isLeaderResting ? PAXOS_LIMITS.restingHeartbeatMs / PAXOS_LIMITS.heartbeatMs : 1;
-    if (leader !== undefined) this.leaderAt = this.now;
+    if (leader !== undefined) {
+      this.leaderAt = this.now;
+      this.electionCause = NO_LEADER;
+    }
     this.role = { kind: "follower", electionAt: this.now + this.#timeoutFactor * this.electionDelay() };
   }
 
   /** The connection to this server has closed. If it is the leader, stop waiting for its idle heartbeats. */
   lostContact(server: ServerName): void {
+    this.#backoff.lost(server);
     if (server !== this.leader || this.role.kind !== "follower") return;
     this.#timeoutFactor = 1;
     this.#isLeaderCutOff = true;

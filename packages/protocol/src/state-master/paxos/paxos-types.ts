@@ -147,6 +147,8 @@ export interface Paxos<Command> {
   checkpoint(): PaxosCheckpoint<Command>;
   /** True from the moment everything that could have been decided under earlier leaders is decided here. */
   readonly isLeader: boolean;
+  /** Why it stood for the election that it won last. */
+  readonly leadingBecause: string;
   /** True for a leader that has been idle for a while. */
   readonly isResting: boolean;
   /** Changes whenever this master starts to lead. */

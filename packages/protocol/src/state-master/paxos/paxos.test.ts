@@ -184,6 +184,21 @@ describe("with a reliable network", () => {
     },
   );
 
+  test("a leader that stalls again and again is kept, and its successor knows why it was elected", () => {
+    const [network, first] = elect(3);
+    const leaders = Array.from({ length: 24 }, () => {
+      const [leader = first] = network.leaders();
+      network.stall(leader, 500);
+      for (let beat = 0; beat < 5; beat++) {
+        network.runUntil(network.now + 1_000);
+        for (const name of network.leaders()) network.propose(name, [`${network.now}`]);
+      }
+      return network.leaders()[0] ?? "";
+    });
+    expect(new Set(leaders.slice(4)).size).toBe(1);
+    expect(network.master(leaders.at(-1) ?? "").paxos.leadingBecause).toMatch(/ was silent for \d+ ms$/);
+  });
+
   test("a dropped and restored connection does not end the leader's term", () => {
     const [network, leader] = rested();
     const follower = [...network.masters.keys()].find((name) => name !== leader) as string;

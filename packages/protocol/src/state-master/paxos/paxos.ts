@@ -166,6 +166,10 @@ class PaxosMachine<Command> implements Paxos<Command> {
     return role.kind === "leader" && role.proposer.isResting(now);
   }
 
+  get leadingBecause(): string {
+    return this.#machine.leadingBecause;
+  }
+
   get isLeader(): boolean {
     const { role, log } = this.#machine;
     return role.kind === "leader" && log.decidedThrough >= role.proposer.barrier;
