@@ -1,6 +1,14 @@
 /** Converts the cell of a table to the value that a schema expects. What is ambiguous is an error. Pure. */
 import { alternativesOf, type JsonSchema, typesOf, EXPORT_MASK } from "@redoubt/application";
-import { BOOLEAN_CELLS, NULL_CELL, SHORTENED_NUMBER, unescapeCell, unprotectCell } from "@redoubt/shared";
+import {
+  BOOLEAN_CELLS,
+  NULL_CELL,
+  isNestedWithin,
+  LIMITS,
+  SHORTENED_NUMBER,
+  unescapeCell,
+  unprotectCell,
+} from "@redoubt/shared";
 import { type Cell, dateOf, exactNumber, type Notation, numberOf, RowProblem, SHORTENED } from "./notation.ts";
 import { type ArrayItem, arrayItems } from "./postgres.ts";
 import { timeOf } from "./times.ts";
@@ -122,6 +130,8 @@ export function parseExactly(text: string): unknown {
 }
 
 export function parseJson(text: string): unknown {
+  if (!isNestedWithin(text, LIMITS.valueDepthMax))
+    throw new RowProblem(`is nested more than ${LIMITS.valueDepthMax} levels deep`);
   try {
     return JSON.parse(text);
   } catch {

@@ -265,3 +265,37 @@ test.each([
   for (const result of [first, await importOf(first.rejected)])
     expect(result).toMatchObject({ stored: [], rejected: expect.stringContaining("--unmask") });
 });
+
+const ROWS = [
+  { id: 'a "],[{', amount: 1 },
+  { id: "b\\", amount: 2.5, tags: ["x".repeat(70_000), null] },
+];
+
+test.each([
+  ["indented", JSON.stringify(ROWS, null, 2)],
+  ["indented on Windows", `\ufeff${JSON.stringify(ROWS, null, "\t").replaceAll("\n", "\r\n")}\r\n`],
+  ["on one line", JSON.stringify(ROWS)],
+  ["without its brackets", ROWS.map((each) => JSON.stringify(each, null, 2)).join("\n")],
+])("a JSON array that is %s gives its rows", async (_, content) => {
+  expect(await importOf(content)).toMatchObject({ stored: ROWS, rejected: "" });
+});
+
+test("a bad row of an array is rejected with its first line, and a truncated array as a whole", async () => {
+  const content = JSON.stringify([{ id: "a", amount: 1 }, { id: "b" }, 7], null, 2);
+  const { stored, rejected } = await importOf(content);
+  expect([stored, JSON.parse(rejected.split("\n")[0] ?? "")]).toEqual([
+    [{ id: "a", amount: 1 }],
+    { $error: expect.stringMatching(/^line 6: amount/), id: "b" },
+  ]);
+  await expect(importOf(content.slice(0, 50))).rejects.toThrow("the file ends before the row in line 6 does");
+});
+
+test("a row that is nested too deeply is rejected, and the others are imported", async () => {
+  const deep = "[".repeat(100_000) + "]".repeat(100_000);
+  const lines = await importOf(`{"id":"a","amount":1,"tags":${deep}}\n{"id":"b","amount":1}`);
+  const cells = await importOf(`id,amount,tags\na,1,${deep}\nb,1,`);
+  for (const { stored, rejected } of [lines, cells]) {
+    expect(stored).toEqual([{ id: "b", amount: 1 }]);
+    expect(rejected.slice(0, 200) + rejected.slice(-200)).toMatch(/line \d: .*is nested more than 128 levels deep/);
+  }
+});

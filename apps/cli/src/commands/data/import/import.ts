@@ -8,7 +8,7 @@ export function registerImport(data: Command): void {
   subcommand(
     data,
     "import",
-    "send the rows of a CSV or JSON Lines file through an operation; exits with 1 if any is rejected",
+    "send the rows of a CSV, JSON or JSON Lines file through an operation; exits with 1 if any is rejected",
   )
     .argument("<file>", "file to read; its progress and its rejected rows are saved beside it")
     .requiredOption("--operation <name>", "operation to call")

@@ -1,6 +1,7 @@
-/** Reads JSON Lines, and a JSON array with one object on each line, as `sqlite3 -json` and `json_agg` write it. */
+/** Reads JSON Lines, and JSON arrays of objects. */
 import { typesOf } from "@redoubt/application";
 import { type Field, JSON_TOKENS, parseExactly, parseJson, refuseMask, timeSchemaOf } from "./cells.ts";
+import { elementsOf, needsSplitting } from "./json-elements.ts";
 import { exactNumber, RowProblem, shortestFloat } from "./notation.ts";
 import {
   ERROR_COLUMN,
@@ -10,6 +11,7 @@ import {
   type Source,
   type SourceOptions,
   type SourceRow,
+  textOf,
 } from "./source.ts";
 import type { Target, Values } from "./target.ts";
 import { timeOf } from "./times.ts";
@@ -92,18 +94,15 @@ export function openJsonLines(file: string, { fields }: Target, options: SourceO
     },
   });
   async function* rows(): AsyncGenerator<SourceRow, void> {
-    let isArray: boolean | undefined;
-    for await (const { line, text } of linesOf(file, options.encoding)) {
-      // In an indented array, an object on a line of its own may be part of a row.
-      isArray ??= /^\[\{.*\}[,\]] ?$/s.test(text);
-      const row = isArray
-        ? text
-            .trim()
-            .replace(/^\[?(\{.*\})[,\]]$/s, "$1")
-            .replace(JSON_TOKENS, shortestFloat)
-        : text.trim();
-      if (row !== "") yield rowOf(row, line);
-    }
+    const { encoding } = options;
+    let beginning = "";
+    for await (beginning of textOf(file, encoding)) break;
+    if (needsSplitting(beginning))
+      for await (const { line, text } of elementsOf(textOf(file, encoding)))
+        yield rowOf(text.replace(JSON_TOKENS, shortestFloat), line);
+    else
+      for await (const { line, text } of linesOf(file, encoding))
+        if (text.trim() !== "") yield rowOf(text.trim(), line);
   }
   // Rejected rows are UTF-8, which the mark says to an import that is given the same --encoding.
   return { rows, notes, rejectedHeader: options.encoding === undefined ? "" : "\ufeff" };
