@@ -1,5 +1,5 @@
 import type { HealthReportMessage, ServerReport } from "@redoubt/shared";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { useScratch } from "../../../adapters/testing/scratch.test-support.ts";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import { type AgentMessageParts, takeAgentMessage } from "../../agent-messages.ts";
@@ -18,6 +18,7 @@ let orders: unknown[];
 let logged: unknown[];
 
 beforeEach(() => {
+  vi.useFakeTimers();
   memory = new MemoryFile(scratch.path);
   orders = [];
   logged = [];
@@ -53,6 +54,7 @@ beforeEach(() => {
 afterEach(() => {
   parts.registry.close();
   memory.write();
+  vi.useRealTimers();
 });
 
 function report(
@@ -98,6 +100,27 @@ test("a running process whose certificate is revoked is replaced", () => {
   parts.control.repeatDiscards();
   parts.control.repeatDiscards();
   expect(orders).toEqual([{ kind: "processOrder", server: SERVER, incarnation: "1.BB", action: "shutDown" }]);
+});
+
+test.each([
+  ["is restarted after 45 s", true, 1],
+  ["is left alone while its agent is silent too", false, 0],
+])("a server that falls silent %s", (_, isAgentHeard, restarts) => {
+  let sequence = 1;
+  const pass = (seconds: number): void => {
+    for (let second = 0; second < seconds; second++) {
+      vi.advanceTimersByTime(1_000);
+      if (isAgentHeard) report("AA", { startedAt: 1, sequence: ++sequence });
+      parts.control.repeatDiscards();
+    }
+  };
+  report("AA", { startedAt: 1, sequence });
+  const state = { pid: 7, ready: true, role: "executor", counters: {}, processes: [], violations: [] };
+  parts.registry.takeHealth({ kind: "serverHealth", server: SERVER, incarnation: "1.AA", ...state });
+  pass(45);
+  expect(orders).toEqual([]);
+  pass(10);
+  expect(orders).toHaveLength(restarts);
 });
 
 const EARLIER_EXIT = { incarnation: "1.AA", at: Date.UTC(2026, 0, 2), cause: "signal SIGKILL", isOrdered: true };

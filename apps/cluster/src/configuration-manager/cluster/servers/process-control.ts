@@ -7,12 +7,15 @@ import type { CertifyMessage, ProcessOrderMessage, ServerName } from "@redoubt/s
 import { messageOf } from "../../../archive/file-errors.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { CertificateIssuer } from "../../membership/certificates.ts";
-import type { ServerView } from "../../membership/views.ts";
+import { type ServerView, writeFaultOf } from "../../membership/views.ts";
 import type { MemoryPart } from "../../storage/memory.ts";
 
 const DISCARDED_MAX = 200;
 /** An agent that still reports a discarded process as running this much later has not received the order. */
 const ORDER_LOST_MS = 5_000;
+
+/** How long a server may be down, while its process runs and its node agent reports, before it is restarted. @limit Hosts */
+const HUNG_MS = 45_000;
 
 export interface ProcessControlParts extends BaseParts<"server" | "registry" | "membership" | "regulator"> {
   readonly memory: MemoryPart<"processes">;
@@ -87,20 +90,34 @@ export class ProcessControl {
 
   /**
    * Ends the running processes that could never serve again: those whose order a partition or a failover of the manager
-   * has lost, and those whose certificate is revoked for any other reason.
+   * has lost, those whose certificate is revoked for any other reason, and those that hang.
    */
   repeatDiscards(): void {
     const { server: links, registry, certificates } = this.#parts;
-    for (const { server, node, state, since, report } of registry.servers) {
+    for (const view of registry.servers) {
+      const { server, node, state, since, report } = view;
       if (report?.state !== "running") continue;
       if (state !== "discarded") {
-        if (certificates.isRevoked(report.serial)) this.discard(server, report.incarnation);
+        const isHung = this.#isHung(view);
+        if (isHung) links.log.warn({ server, cause: view.cause }, "restarting a server that hangs");
+        if (isHung || certificates.isRevoked(report.serial)) this.discard(server, report.incarnation);
         continue;
       }
       const agent = registry.node(node);
       if (agent?.state === "up" && (agent.lastReportAt ?? 0) > since + ORDER_LOST_MS)
         links.send(node, { kind: "processOrder", server, incarnation: report.incarnation, action: "shutDown" });
     }
+  }
+
+  /**
+   * Its agent's reports show that the host has a CPU to spare and can be reached. A process that has never reported may be
+   * opening a large store, and one whose disk has failed would gain nothing from a restart.
+   */
+  #isHung(view: ServerView): boolean {
+    const agent = this.#parts.registry.node(view.node);
+    const hasFallenSilent = view.state === "down" && view.health?.incarnation === view.report?.incarnation;
+    const hasWaited = agent?.state === "up" && (agent.lastReportAt ?? 0) > view.since + HUNG_MS;
+    return hasFallenSilent && hasWaited && writeFaultOf(view) === undefined;
   }
 
   /**
