@@ -183,6 +183,22 @@ describe("tRPC", () => {
     expect(recorded.calls).toEqual(["unsubscribe"]);
   });
 
+  async function refusalOf(input: string): Promise<[status: number, message: string]> {
+    const headers = { authorization: `Bearer ${adminToken}`, "content-type": "application/json" };
+    const response = await fetch(`${server.url}/trpc/hosts.block`, {
+      method: "POST",
+      headers,
+      body: `{"json":${input}}`,
+    });
+    const { error } = (await response.json()) as { error: { json: { message: string } } };
+    return [response.status, error.json.message];
+  }
+
+  it("names the limit of an input that is nested too deeply", async () => {
+    const deep = "[".repeat(100_000) + "]".repeat(100_000);
+    expect(await refusalOf(deep)).toEqual([400, "input: expected at most 64 levels of nesting"]);
+  });
+
   it("answers the liveness check", async () => {
     expect(await (await fetch(`${server.url}/healthz`)).json()).toEqual({ ok: true });
     expect((await fetch(`${server.url}/elsewhere`)).status).toBe(404);

@@ -6,7 +6,7 @@
  * gets that answer again, and leaves no second entry.
  */
 import { initTRPC, TRPCError } from "@trpc/server";
-import superjson from "superjson";
+import superjson, { type SuperJSONResult } from "superjson";
 import { ZodError, type ZodType } from "zod";
 import {
   type Actor,
@@ -47,11 +47,22 @@ const trpcCodes = {
   unavailable: "SERVICE_UNAVAILABLE",
 } as const satisfies Record<AdministrationErrorCode, TRPCError["code"]>;
 
+/** Nesting depth of the input of an administrative call. @limit Sizes */
+const INPUT_DEPTH_MAX = 64;
+
+const isWithin = (value: unknown, depth: number): boolean =>
+  typeof value !== "object" || (depth > 0 && Object.values(value ?? {}).every((inner) => isWithin(inner, depth - 1)));
+
+function readInput(sent: SuperJSONResult): unknown {
+  if (isWithin(sent, INPUT_DEPTH_MAX + 1)) return superjson.deserialize(sent);
+  throw new TRPCError({ code: "BAD_REQUEST", message: `input: expected at most ${INPUT_DEPTH_MAX} levels of nesting` });
+}
+
 const t = initTRPC
   .context<AdministrationContext>()
   .meta<ProcedureMeta>()
   .create({
-    transformer: superjson,
+    transformer: { input: { serialize: superjson.serialize, deserialize: readInput }, output: superjson },
     isDev: false,
     errorFormatter({ shape, error }) {
       const fields = error.cause instanceof ReplayedFailure ? error.cause.fields : fieldsAtFault(error.cause);

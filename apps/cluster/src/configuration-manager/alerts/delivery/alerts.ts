@@ -31,6 +31,7 @@ import { toDelivery, toSubscription, type Viewer } from "./subscribers/views.ts"
 import type { Delivery, NewSubscription, Subscription } from "./types.ts";
 import { UnsubscribeLinks } from "./unsubscribe.ts";
 
+/** Alert subscriptions of all users together. @limit Administration */
 const SUBSCRIPTIONS_MAX = 1_000;
 const POLL_MS = 30_000;
 /** Nothing else notices that a silence or a pause has expired. */
