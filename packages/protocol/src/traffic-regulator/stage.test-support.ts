@@ -34,6 +34,7 @@ import {
   SIGN_OF_LIFE,
   summaryOf,
 } from "./stage-cast.test-support.ts";
+import { answerClaim } from "./stage-masters.test-support.ts";
 import { idling, type ProcessorScript } from "./stage-processors.test-support.ts";
 import type {
   RegulatorRecord,
@@ -332,25 +333,10 @@ export class Stage {
         if (this.mastersAnswer) this.#queued.push(() => this.settle(message.holder, message.epochMax));
         return;
       }
-      case "claimPrimary": {
-        const { nonce, pause, shortcut } = message;
-        if (to === MASTERS[0] && this.mastersAnswer && shortcut)
-          this.#queued.push(() => {
-            const recorded = { number: shortcut.number, isSuspended: shortcut.released !== undefined };
-            this.message(to, {
-              kind: "primaryIs",
-              server: "traffic-regulator-1",
-              epoch: this.core.epoch,
-              shortcut: recorded,
-            });
-          });
-        else if (to === MASTERS[0] && this.mastersAnswer && !pause)
-          this.#queued.push(() => {
-            const component = "traffic-regulator" as const;
-            this.decide({ kind: "primary", component, server: "traffic-regulator-1", epoch: this.nextSlot, nonce });
-          });
+      case "claimPrimary":
+        if (to === MASTERS[0] && this.mastersAnswer && !message.pause)
+          this.#queued.push(() => answerClaim(this, message));
         return;
-      }
       case "follow": {
         const { after } = message;
         if (to === MASTERS[0] && this.mastersAnswer) this.#queued.push(() => this.#stream(after));

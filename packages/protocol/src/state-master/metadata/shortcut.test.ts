@@ -15,7 +15,10 @@ const claim = (nonce: string, shortcut?: ShortcutClaim) =>
   }) as const;
 
 const isUnreleased = ({ state }: MetadataRun, digest: string, epoch: number): boolean =>
-  unreleasedIn(state)({ digest: digest as Digest, links: [{ cluster: 0, epoch, follows: "" as Digest }] });
+  unreleasedIn(state)({
+    digest: digest as Digest,
+    links: [{ cluster: 0, epoch, follows: "" as Digest, predecessorSerial: 0 }],
+  });
 
 /** The lease has epoch 1. */
 function suspended(): MetadataRun {
