@@ -42,7 +42,7 @@ test("a passkey logs in; the password alone, a cloned passkey and a removed one 
   await dialog.getByLabel("Name").fill("Telephone");
   await dialog.getByLabel("Your password").fill(`${password}!`);
   await dialog.getByRole("button", { name: "Add" }).click();
-  await expect(dialog.getByRole("alert")).toContainText("The password is incorrect.");
+  await expect(dialog.getByLabel("Your password")).toHaveAccessibleDescription("The password is incorrect.");
   await dialog.getByLabel("Your password").fill(password);
   await dialog.getByRole("button", { name: "Add" }).click();
   const row = page.getByRole("table", { name: "Your passkeys" }).getByRole("row", { name: /Telephone/ });

@@ -26,7 +26,7 @@ async function join(page: Page, link: string): Promise<void> {
   await page.getByLabel("New password").fill(PASSWORD);
   await page.getByLabel("Confirm password").fill(`${PASSWORD}!`);
   await page.getByRole("button", { name: "Set the password" }).click();
-  await expect(page.getByRole("alert").filter({ hasText: "do not match" })).toBeVisible();
+  await expect(page.getByLabel("Confirm password")).toHaveAccessibleDescription(/do not match/);
   await page.getByLabel("Confirm password").fill(PASSWORD);
   await page.getByRole("button", { name: "Set the password" }).click();
   await page.getByRole("link", { name: "Log in" }).click();
@@ -52,7 +52,7 @@ async function setUpSecondFactor(page: Page): Promise<{ key: string; recoveryCod
   const recoveryCode = (await dialog.getByRole("listitem").first().textContent()) ?? "";
   await dialog.getByLabel("Code", { exact: true }).fill("000000");
   await dialog.getByRole("button", { name: "Turn on" }).click();
-  await expect(dialog.getByRole("alert")).toContainText("That code is incorrect");
+  await expect(dialog.getByLabel("Code", { exact: true })).toHaveAccessibleDescription(/That code is incorrect/);
   await dialog.getByLabel("Code", { exact: true }).fill(oneTimeCode(key));
   await dialog.getByRole("button", { name: "Turn on" }).click();
   await expect(page.getByRole("button", { name: "Turn off…" })).toBeVisible();

@@ -76,8 +76,8 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
               label="Destination"
               hint={destination.keyFile ? `Encrypted with ${inert(destination.keyFile)}.` : "Not encrypted."}
               options={destinations.map((each) => ({ value: each.folder, label: inert(each.folder) }))}
-              {...form.field("folder")}
               value={destination.folder}
+              onChange={({ target }) => form.setValue("folder", target.value)}
             />
           )}
           <div className="flex flex-col gap-1.5">

@@ -40,8 +40,8 @@ export function IsolateDialog({ server: fixed, onClose }: { server?: string; onC
         <SelectField
           label="Server"
           options={servers.map((name) => ({ value: name, label: name }))}
-          {...form.field("server")}
           value={server}
+          onChange={({ target }) => form.setValue("server", target.value)}
         />
       )}
       <ReasonField form={form} />

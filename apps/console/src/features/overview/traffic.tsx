@@ -13,11 +13,11 @@ import { Banner } from "@/ui/banner";
 import { Chart, Legend } from "@/ui/chart/chart";
 import type { ChartMark } from "@/ui/chart/lines";
 import { useZoom, ZoomBar } from "@/ui/chart/zoom";
-import { AccentLink } from "@/ui/link";
 import { Section } from "@/ui/page";
 import { RangePicker } from "@/ui/range-picker";
 import { Time } from "@/ui/time";
-import { addressOfLog, type LogView } from "../requests/log";
+import type { LogView } from "../requests/log";
+import { RequestsLink } from "../requests/requests-link";
 import { trafficInput, trafficRanges, trafficView } from "./traffic-range";
 
 type Summary = TrafficHistory["total"];
@@ -167,11 +167,7 @@ export const TrafficFigure = memo(function TrafficFigure(props: TrafficFigurePro
             <ul className="flex flex-wrap gap-x-3 text-ink-faint">
               <Legend lines={lines} />
             </ul>
-            {view && (
-              <AccentLink href={addressOfLog({ ...view, ...period })} prefetch={false}>
-                {linkTitle}
-              </AccentLink>
-            )}
+            {view && <RequestsLink view={{ ...view, ...period }}>{linkTitle}</RequestsLink>}
           </div>
         </dd>
       )}

@@ -8,9 +8,9 @@ import { NameLink, PlainLink } from "@/ui/link";
 import { Empty } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
-import type { LogName } from "./log";
+import type { LogView } from "./log";
 
-const nothing: Record<LogName, string> = {
+const nothing: Record<LogView["log"], string> = {
   all: "No requests yet",
   L1: "No quarantined or invalid requests",
   L2: "No verified requests",

@@ -11,14 +11,14 @@ export const logs = [
   { log: "L1", title: "Quarantined or invalid" },
 ] as const;
 
-export const requestsShown = 100;
+const requestsShown = 100;
 
 export const isMilliseconds = (text: string): boolean => /^\d{1,9}$/.test(text);
 
 /** An empty text or a zero is no filter. */
 export const logParsers = {
   log: parseAsStringLiteral(logs.map(({ log }) => log)).withDefault("all"),
-  /** Includes the cluster's own requests, which create the first objects. */
+  /** Includes the cluster's own requests, such as those that create the first objects. */
   internal: createParser({ parse: (text) => text === "shown", serialize: () => "shown" }).withDefault(false),
   client: urlText(),
   operation: urlText(),

@@ -6,7 +6,7 @@ import { useQueryStates } from "nuqs";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
-import type { LogPage } from "@/live/types";
+import type { Answers } from "@/live/types";
 import { plural } from "@/text/format";
 import { Button } from "@/ui/button";
 import { PeriodChip } from "@/ui/chart/zoom";
@@ -20,7 +20,7 @@ import { TypedFilter } from "@/ui/typed-filter";
 import { Unavailable } from "@/ui/unavailable";
 import { useFormDraft } from "../shell/use-draft";
 import { Conflicts } from "./conflicts";
-import { addressOfLog, isMilliseconds, type LogView, logInput, logParsers, logs, requestsShown } from "./log";
+import { addressOfLog, isMilliseconds, type LogView, logInput, logParsers, logs } from "./log";
 import { LogTable } from "./log-table";
 import { useFind } from "./use-find";
 
@@ -123,30 +123,26 @@ function Filters() {
 }
 
 const link = "underline underline-offset-2 hover:text-ink";
-const unlisted = "Derived reads, and requests that were turned away with 503, are in no log.";
+const unlisted =
+  "The regulator keeps only its newest requests, and none that did not reach admission, such as a failed login.";
 
-function Results({ page, view }: { page: LogPage; view: LogView }) {
-  const { entries } = page;
-  const oldest = entries.length === requestsShown ? entries.at(-1) : undefined;
+function Results({ page, view }: { page: Answers["requests"]["search"]; view: LogView }) {
+  const { entries, olderThan } = page;
   if (entries.length === 0 && isFiltered(view))
-    return (
-      <Empty title="No request matches these filters">The regulator keeps only its newest requests. {unlisted}</Empty>
-    );
-  // The oldest one's millisecond may have more.
-  const until = oldest && Date.parse(oldest.at) + (oldest.at === entries[0]?.at ? 0 : 1);
+    return <Empty title="No request matches these filters">{unlisted}</Empty>;
   return (
     <>
       <LogTable page={page} label="Requests" className="max-h-[70dvh]" />
       <p className="mt-2 flex flex-wrap gap-x-4 gap-y-1 text-ink-faint text-xs">
         <span className="mr-auto">
-          {entries.length > 0 && `${oldest ? "The newest " : ""}${plural(entries.length, "request")}. `}
+          {entries.length > 0 && `${olderThan === null ? "" : "The newest "}${plural(entries.length, "request")}. `}
           {unlisted}
         </span>
         <Link href={addressOfLog({ ...view, internal: !view.internal })} prefetch={false} className={link}>
           {view.internal ? "Hide internal requests" : "Show internal requests"}
         </Link>
-        {until && (
-          <Link href={addressOfLog({ ...view, to: until })} prefetch={false} className={link}>
+        {olderThan !== null && (
+          <Link href={addressOfLog({ ...view, to: olderThan })} prefetch={false} className={link}>
             Older requests
           </Link>
         )}
