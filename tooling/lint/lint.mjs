@@ -15,6 +15,7 @@ import { rule as documents } from "./rules/documents.mjs";
 import { rule as drills } from "./rules/drills.mjs";
 import { rule as environment } from "./rules/environment.mjs";
 import { rule as folders } from "./rules/folders.mjs";
+import { rule as forms } from "./rules/forms.mjs";
 import { rule as layers } from "./rules/layers.mjs";
 import { rule as length, linesMax, longFiles, ratchetPath } from "./rules/length.mjs";
 import { rule as modules } from "./rules/modules.mjs";
@@ -34,6 +35,7 @@ export const rules = [
   drills,
   environment,
   folders,
+  forms,
   layers,
   length,
   modules,

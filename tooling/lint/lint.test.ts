@@ -80,6 +80,7 @@ const expectedMessages: Record<string, Record<string, string>> = {
     "three-files": "a.ts → b.ts → c.ts → a.ts",
   },
   folders: { "too-many": "31 files, at most 30" },
+  forms: { "own-form": "use Form and useForm", "own-url-state": "with nuqs" },
   layers: {
     "base-imports-subject": "base layer may not import its subject layer",
     "subject-cycle": "alerts → audit → blocks → alerts",
