@@ -128,7 +128,7 @@ test("@slow an error appears at its field, in the field's unit", async ({ page, 
   await openLive(page, "/history");
   await page.getByLabel("Request ID").fill("xyz");
   await page.keyboard.press("Enter");
-  await expect(page.getByLabel("Request ID")).toHaveAccessibleDescription(/^expected a request id/);
+  await expect(page.getByLabel("Request ID")).toHaveAccessibleDescription(/^expected a request ID/);
 });
 
 test("@slow a + or − that is disabled says why", async ({ page }) => {

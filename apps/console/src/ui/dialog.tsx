@@ -4,7 +4,7 @@ import { Dialog as Base } from "@base-ui/react/dialog";
 import { X } from "lucide-react";
 import { type ReactNode, useRef } from "react";
 import { useIsLoggedOut } from "@/live/live-provider";
-import { needsLogIn } from "@/live/problem";
+
 import { SessionEnded } from "@/live/session-ended";
 import { Banner } from "./banner";
 import { DialogHost } from "./forms/dialog-host";
@@ -15,8 +15,7 @@ export interface DialogProps {
   onOpenChange: (open: boolean) => void;
   title: string;
   description?: ReactNode;
-  /** Of the last call. If it lacked a session, the dialog offers the login. */
-  error?: unknown;
+  /** The last call was refused for want of a session, so the dialog offers the login. */
   lacksSession?: boolean;
   children: ReactNode;
 }
@@ -30,7 +29,7 @@ function firstToFill(popup: HTMLElement | null, openedBy: string): HTMLElement |
   return [...fields].find(({ value }) => value === "") ?? popup?.querySelector("[data-initial-focus]") ?? true;
 }
 
-export function Dialog({ open, onOpenChange, title, description, error, lacksSession, children }: DialogProps) {
+export function Dialog({ open, onOpenChange, title, description, lacksSession, children }: DialogProps) {
   const popup = useRef<HTMLDivElement>(null);
   const { onInput, holdsBack, isWarned } = useInputGuard();
   const isLoggedOut = useIsLoggedOut();
@@ -67,7 +66,7 @@ export function Dialog({ open, onOpenChange, title, description, error, lacksSes
               {description}
             </Base.Description>
           )}
-          {(isLoggedOut || lacksSession || needsLogIn(error)) && (
+          {(isLoggedOut || lacksSession) && (
             <SessionEnded
               className="mt-4"
               title={isLoggedOut ? undefined : "Not sent, because your session had ended"}

@@ -5,6 +5,7 @@ import { fieldsAtFault } from "./field-errors.ts";
 test.each([
   ["keepSeconds", z.int().max(30 * 86_400), 1e9, "expected at most 30d"],
   ["keepSeconds", z.int(), 1.5, "expected whole seconds"],
+  ["holdSeconds", z.int().max(43_200, "expected a whole number from 1 to 43200"), 1e6, "expected at most 12h"],
   ["forMs", z.int().min(60_000), 5, "expected at least 1m"],
   ["days", z.int().max(90), 91, "expected at most 90d"],
   ["maxBytes", z.int().min(64 * 1024 ** 2), 5, "expected at least 64MiB"],

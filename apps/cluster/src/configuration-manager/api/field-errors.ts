@@ -10,17 +10,21 @@ export interface FieldAtFault {
 
 const UNITS_MS = { Ms: 1, Seconds: 1_000, Minutes: 60_000, Hours: 3_600_000, Days: 86_400_000 };
 
+const unitMsOf = (field: string): number | undefined =>
+  Object.entries(UNITS_MS).find(([name]) => new RegExp(`(${name}|\\b${name.toLowerCase()})$`).test(field))?.[1];
+
 function quantity(field: string, origin: string, limit: number): string {
   if (origin === "string") return `${limit} ${limit === 1 ? "character" : "characters"}`;
   if (origin === "array") return `${limit} ${limit === 1 ? "entry" : "entries"}`;
   if (field.endsWith("Bytes")) return bytesText(limit);
-  const unit = Object.entries(UNITS_MS).find(([name]) => new RegExp(`(${name}|\\b${name.toLowerCase()})$`).test(field));
-  return unit ? durationText(limit * unit[1]) : String(limit);
+  const unitMs = unitMsOf(field);
+  return unitMs ? durationText(limit * unitMs) : String(limit);
 }
 
-/** Rewrites zod's own messages. A message that the schema gives stays as it is. */
+/** Rewrites zod's own messages, and those that give a duration as a bare number. */
 function expectation(field: string, issue: core.$ZodIssue): string {
-  if (!/^(Too big|Too small|Invalid input)/.test(issue.message)) return issue.message;
+  const isBare = unitMsOf(field) !== undefined && /\d$/.test(issue.message);
+  if (!isBare && !/^(Too big|Too small|Invalid input)/.test(issue.message)) return issue.message;
   if (issue.code === "too_big")
     return `expected ${issue.inclusive ? "at most" : "less than"} ${quantity(field, issue.origin, Number(issue.maximum))}`;
   if (issue.code === "too_small")

@@ -64,7 +64,9 @@ export function BackupsTable({ backups, mayVerify }: { backups: Backups; mayVeri
                       <Button
                         size="sm"
                         aria-label={`Verify ${file}`}
-                        disabled={verify.isPending || backups.verifying !== null}
+                        disabledReason={
+                          (verify.isPending || backups.verifying !== null) && "A backup is being verified."
+                        }
                         onClick={() => verify.mutate({ id })}
                       >
                         Verify

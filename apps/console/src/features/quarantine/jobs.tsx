@@ -4,14 +4,13 @@ import { reviewTitle } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
 import { History } from "lucide-react";
 import Link from "next/link";
-import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { formatCount, plural } from "@/text/format";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
+import { DialogButton } from "@/ui/forms/dialog-host";
 import { CommandLine } from "@/ui/hash";
 import { PageHeader } from "@/ui/page";
 import { ProgressBar } from "@/ui/progress";
@@ -42,19 +41,18 @@ function JobState({ job: { total, waiting, unsuccessful } }: { job: Job }) {
 }
 
 export function RecentJobs() {
-  const [isOpen, setOpen] = useState(false);
   return (
-    <>
-      <Button look="ghost" onClick={() => setOpen(true)}>
-        <History aria-hidden className="size-4" />
-        Decisions
-      </Button>
-      {isOpen && (
-        <Dialog open onOpenChange={setOpen} title="Latest decisions">
+    <DialogButton
+      look="ghost"
+      dialog={(close) => (
+        <Dialog open onOpenChange={close} title="Latest decisions">
           <JobList />
         </Dialog>
       )}
-    </>
+    >
+      <History aria-hidden className="size-4" />
+      Decisions
+    </DialogButton>
   );
 }
 

@@ -1,6 +1,6 @@
 "use client";
 /** The state of a form on a page. It survives Back, a reload and a new login, in this tab and for this user. */
-import { useLayoutEffect, useState } from "react";
+import { useLayoutEffect } from "react";
 import type { FieldValues } from "react-hook-form";
 import type { FormState } from "@/ui/forms/use-form";
 import { useOwnName } from "./use-permission";
@@ -15,26 +15,6 @@ function withStorage<Result>(work: (storage: Storage) => Result): Result | undef
 }
 
 export const forgetDrafts = (): void => withStorage((storage) => storage.clear());
-
-/** Like `useState`, with a third function that deletes the stored copy. Without a name, nothing is stored. */
-export function useDraft<Value>(name: string | undefined, initial: Value) {
-  const owner = useOwnName();
-  const key = name === undefined || owner === null ? null : `draft ${owner} ${name}`;
-  const [value, setValue] = useState(initial);
-  // The server has rendered the page without the draft.
-  useLayoutEffect(() => {
-    const stored = key && withStorage((storage) => JSON.parse(storage.getItem(key) ?? "null"));
-    if (stored) setValue(stored);
-  }, [key]);
-  const change = (next: Value): void => {
-    setValue(next);
-    if (key) withStorage((storage) => storage.setItem(key, JSON.stringify(next)));
-  };
-  const forget = (): void => {
-    if (key) withStorage((storage) => storage.removeItem(key));
-  };
-  return [value, change, forget] as const;
-}
 
 /** Stores the form's values under `name` as they change. Returns the function that deletes the stored copy. */
 export function useFormDraft<Values extends FieldValues>(form: FormState<Values>, name: string): () => void {
