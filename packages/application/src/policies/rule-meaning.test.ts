@@ -23,6 +23,7 @@ const note = z.strictObject({
   size: z.int().min(0),
   readers: z.array(text.nullable()),
   deletedAt: z.int().nullable(),
+  expires: z.iso.datetime().optional(),
 });
 const reading = { title: "Read", allow: ["anonymous"], readOnly: true, input: z.object({}), output: z.null() } as const;
 const definition = defineContract({
@@ -124,6 +125,8 @@ describe("a count of one's own rows", () => {
     ({ value }) => value.deletedAt === null,
     ({ data, user }) => data.folder?.owner === user,
     ({ data }) => data.host !== null,
+    ({ value }) => value.title.toLowerCase() === "rules" && value.title.length < 9,
+    ({ value, now }) => Date.parse(value.expires ?? "") > now,
   ];
   test.each(others)("is allowed on either side of || with %s", async (other) => {
     for (const rule of [(view: View) => other(view) || owns(view), (view: View) => owns(view) || other(view)])
@@ -143,6 +146,9 @@ describe("a count of one's own rows", () => {
     ["title", ({ value }) => !/^x/.test(value.title)],
     ["team", ({ value, data }) => value.team !== data.me?.team],
     ["team", ({ value }) => value.title !== value.team],
+    ["title", ({ value }) => value.title.toLowerCase() !== "secret"],
+    ["title.length", ({ value }) => value.title.length < 1_000],
+    ["expires", ({ value, now }) => !(Date.parse(value.expires ?? "") < now)],
     ["deletedAt", ({ value }) => !value.deletedAt],
     ["size", ({ value }) => value.size !== 1_234],
     ["readers", ({ value, user }) => !value.readers.includes(user)],

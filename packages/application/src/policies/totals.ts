@@ -13,6 +13,11 @@ import { courseOf, type Probe, probe, type Rule } from "./probe.ts";
 const TOTAL_RUNS_MAX = 20_000;
 /** Up to so many values of a field are each combined with those of later fields. Of more, only one for each course. */
 const COMBINED_MAX = 16;
+/** By the format of a string. Rules compare times by their order. */
+const EXTREME_TIMES = {
+  date: ["0001-01-01", "9999-12-31"],
+  "date-time": ["0001-01-01T00:00:00Z", "9999-12-31T23:59:59Z"],
+};
 
 /** The rule does not hold for every value of a field in which the rows may differ. */
 export class Undecided extends Error {
@@ -80,19 +85,26 @@ export class Row {
     if (type === "null") return these([null]);
     if (type === "boolean") return these([false, true]);
     if (type === "object") return [() => this.partly({}, schema, path)];
-    if (type === "string")
-      return [() => this.#otherText(path), ...these(this.#words().filter((word) => typeof word === "string"))];
+    if (type === "string") {
+      const others = ownField(EXTREME_TIMES, String(schema.format)) as string[] | undefined;
+      const words = these(this.#words().filter((word) => typeof word === "string"));
+      return [...(others ? these(others) : [() => this.#otherText(path)]), ...words];
+    }
     if (type === "integer" || type === "number") return these(numbersOf(schema, this.#words()));
     if (type !== "array" || typeof schema.items !== "object") return [() => this.#giveUp(path)];
     const items = this.#candidates(`${path}[]`, schema.items as JsonSchema);
     return [() => [], ...items.map((item) => () => [item()]), () => items.map((item) => item())];
   }
 
-  /** Stands for every other string. It equals and contains no word, and nothing can be computed from it. */
+  /** Stands for every other string. It equals and contains no word, and next to nothing can be computed from it. */
   #otherText(path: string): object {
-    const get = (_: object, key: string | symbol): unknown =>
-      key === "startsWith" || key === "endsWith" || key === "includes" ? () => false : this.#giveUp(path);
-    return new Proxy({}, { get });
+    const get = (_: object, key: string | symbol): unknown => {
+      if (key === "startsWith" || key === "endsWith" || key === "includes") return () => false;
+      if (key === "toLowerCase" || key === "toUpperCase" || key === "trim") return () => text;
+      return key === "length" ? this.any(`${path}.length`, { type: "integer", minimum: 0 }) : this.#giveUp(path);
+    };
+    const text: object = new Proxy({}, { get });
+    return text;
   }
 
   #giveUp(path: string): never {
