@@ -25,6 +25,7 @@ import {
   application,
   changeOf,
   configurationOf,
+  answerClaim,
   credentialOf,
   type Dispatched,
   MASTERS,
@@ -34,7 +35,6 @@ import {
   SIGN_OF_LIFE,
   summaryOf,
 } from "./stage-cast.test-support.ts";
-import { answerClaim } from "./stage-masters.test-support.ts";
 import { idling, type ProcessorScript } from "./stage-processors.test-support.ts";
 import type {
   RegulatorRecord,
