@@ -38,7 +38,7 @@ test("@slow backups are scheduled to a destination that the host allows", async 
   rmSync(folder, { recursive: true });
 });
 
-test("a server is found as the picture spells it, and Nodes offers to replace one that is down", async ({
+test("a server is found as the picture spells it, and one that keeps crashing can be replaced or stopped on Nodes", async ({
   page,
   cluster,
 }) => {
@@ -46,12 +46,23 @@ test("a server is found as the picture spells it, and Nodes offers to replace on
   await openLive(page, "/");
   await search(page, "replica 3");
   await expect(page).toHaveURL(`/servers/${name}`);
-  await cluster.redoubt("server", "stop", name, "--kill");
+  const crash = async (): Promise<void> => {
+    const pid = (await cluster.servers()).find((each) => each.name === name)?.pid;
+    if (pid) process.kill(pid, "SIGKILL");
+  };
+  const crashing = setInterval(() => crash().catch(String), 200);
+  const dialog = page.getByRole("dialog");
   try {
     await search(page, "replace server");
     await page.getByRole("button", { name: `Replace ${name}` }).click();
-    await expect(page.getByRole("dialog", { name: `Replace ${name}` })).toBeVisible();
+    await expect(dialog).toContainText(`Replace ${name}`);
+    await dialog.getByRole("button", { name: "Cancel" }).click();
+    await page.getByRole("button", { name: `Stop ${name}` }).click();
+    await dialog.getByLabel("Reason").fill("it keeps crashing");
+    await dialog.getByRole("button", { name: "Stop", exact: true }).click();
+    await expect(dialog, "the stop is not refused").toBeHidden();
   } finally {
+    clearInterval(crashing);
     await cluster.redoubt("server", "start", name);
   }
   await cluster.complete(60_000);
