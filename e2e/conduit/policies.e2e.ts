@@ -74,7 +74,7 @@ const repaired = check("the history shows who used the hole, and a repair undoes
   expect([code, value.counts.unjudged, ...value.failed.map(({ detail }: Json) => detail)]).toEqual([
     1,
     0,
-    expect.stringMatching(/^user:\w+ may not change article\/\w+ \(policy article.change\)$/),
+    expect.stringMatching(/^user:\w+ may not change article\/\w+ \(policy article.change\); it changes \w+(, \w+)*$/),
     expect.stringMatching(/^user:\w+ may not delete article\/\w+ \(policy article.delete\)$/),
   ]);
   const plan = await cluster.redoubt("repair", "plan", "--check", value.id);

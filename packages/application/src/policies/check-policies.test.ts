@@ -111,9 +111,27 @@ const CASES: [string, string, string, object, string | null][] = [
   ],
   ...["set", "set-handler"].flatMap((name): typeof CASES => [
     [`${name} by a member`, ADA, name, { ...TASK, points: 4 }, null],
-    [`${name} to a forbidden value`, ADA, name, { ...TASK, points: -1 }, "may not change task/t (policy task.change)"],
-    [`${name} takes it`, EVE, name, { ...TASK, project: "q" }, "may not change task/t (policy task.change)"],
-    [`${name} gives it away`, ADA, name, { ...TASK, project: "q" }, "may not change task/t (policy task.change)"],
+    [
+      `${name} to a forbidden value`,
+      ADA,
+      name,
+      { ...TASK, points: -1 },
+      "may not change task/t (policy task.change); it changes points",
+    ],
+    [
+      `${name} takes it`,
+      EVE,
+      name,
+      { ...TASK, project: "q" },
+      "may not change task/t (policy task.change); it changes project",
+    ],
+    [
+      `${name} gives it away`,
+      ADA,
+      name,
+      { ...TASK, project: "q" },
+      "may not change task/t (policy task.change); it changes project",
+    ],
     [`${name} moves it`, ADA, name, { ...TASK, project: "p2" }, "may not change task/t in this way (invariant tasks)"],
   ]),
   ["a scheduled operation", SCHEDULER_PRINCIPAL, "tidy", TASK, null],
@@ -123,11 +141,11 @@ const CASES: [string, string, string, object, string | null][] = [
     SCHEDULER_PRINCIPAL,
     "hook",
     { ...TASK, owner: "x" },
-    "may not change task/t (policy task.change)",
+    "may not change task/t (policy task.change); it changes owner",
   ],
   ["a row without its counter", ADA, "add-uncounted", NEW, "may not change task/n in this way (invariant tasks)"],
   ["plain templates", "ann", "move", MOVE, null],
-  ["another's purse", "bob", "move", MOVE, "may not change purse/ann (policy purse.change)"],
+  ["another's purse", "bob", "move", MOVE, "may not change purse/ann (policy purse.change); it changes cents"],
   [
     "money from nowhere",
     "ann",
@@ -227,7 +245,11 @@ describe("a policy that only reports", () => {
     async (operation) => {
       const past = { ...(await kit.execute(...exploit)), operation, isPast: true };
       const tests = applicationOf(reporting);
-      expect(runAcceptance(tests, past)).toEqual({ pass: false, check: "policy", detail: reported.detail });
+      expect(runAcceptance(tests, past)).toEqual({
+        pass: false,
+        check: "policy",
+        detail: `${reported.detail}; it changes points`,
+      });
       const reads = past.reads.filter(({ object }) => !object.startsWith("member/"));
       expect(runAcceptance(tests, { ...past, reads })).toMatchObject({ check: "missing-evidence" });
     },

@@ -106,7 +106,11 @@ class Judge {
       const more = changed ? { before, after, changed } : undefined;
       const values = [before, after].filter((value) => value !== null);
       const failure = this.#decide({ type, action, object, values, more });
-      if (failure) return failure;
+      if (!failure) continue;
+      // The keys of a record are data, which a detail must not show.
+      const fields = (changed || []).filter((field) => ownField(type.schema.properties ?? {}, field) !== undefined);
+      const listed = fields.sort().slice(0, NAMED_MAX).join(", ");
+      return listed === "" ? failure : { ...failure, detail: `${failure.detail}; it changes ${listed}` };
     }
     return undefined;
   }

@@ -43,6 +43,7 @@ test("no value stays in a detail, even if the mismatch was truncated", () => {
 test.each([
   ["reply-schema", "reply: /amount: at least 1 expected, got integer -5", "amount of the reply"],
   ["object-schema", "claim/7: /payee/iban: text expected, got null", "payee.iban of claim/7"],
+  ["policy", "user:7 may not change member/7 (policy member.change); it changes role", "role"],
   ["only-changes", "field role of user/7 must not change", "role of user/7"],
   ["conserves", "the sum over account objects must be 2, not 52", undefined],
 ])("the offending field of %s", (check, detail, field) => {

@@ -1,6 +1,6 @@
 /** What a failed check found: the field, its expected value and its actual value. Pure. */
 import { ACCOUNT_PART, type ContractJson, maskedNames } from "@redoubt/application";
-import { hasSecretValue, type Mismatch } from "@redoubt/shared";
+import { hasSecretValue, type Mismatch, POLICY_CHECK } from "@redoubt/shared";
 import { MASK } from "./quarantine-payload.ts";
 import type { Difference } from "./replay-types.ts";
 
@@ -28,6 +28,7 @@ export function differenceOf({
 
 /** The field that a failed check names, if it names one. */
 export function checkedFieldOf(failure: { readonly check: string; readonly detail: string }): string | undefined {
+  if (failure.check === POLICY_CHECK) return /; it changes ([^;]+)$/.exec(failure.detail)?.[1];
   if (failure.check !== "reply-schema" && failure.check !== "object-schema")
     return /^(?:results-in|only-changes)$/.test(failure.check) ? differenceOf(failure)?.field : undefined;
   const [, object, pointer] = /^(\S+): \/(\S+): /.exec(failure.detail) ?? [];
