@@ -21,6 +21,7 @@ export const SLOW_UNIT_TESTS = [
   "apps/cluster/src/backup/verify.test.ts",
   "apps/cluster/src/configuration-manager/alerts/delivery/alert-channels.test.ts",
   "apps/cluster/src/configuration-manager/alerts/delivery/alerts.test.ts",
+  "apps/cluster/src/configuration-manager/alerts/delivery/decisions/model.test.ts",
   "apps/cluster/src/configuration-manager/application/repairs/oracle.test.ts",
   "apps/cluster/src/launch/databases/database-sessions.test.ts",
   "apps/cluster/src/launch/databases/database-tls.test.ts",

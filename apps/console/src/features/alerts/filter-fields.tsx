@@ -37,7 +37,7 @@ export const delayTitle = (minutes: number): string =>
 const intervals = [0, 15, 60, 240, 1_440];
 export function repeatTitle(minutes: number): string {
   if (minutes === 0) return "Never";
-  return `Every ${minutes % 60 === 0 ? `${minutes / 60} h` : `${minutes} min`} until acknowledged`;
+  return `Every ${minutes % 60 === 0 ? `${minutes / 60} h` : `${minutes} min`}`;
 }
 
 /** The API allows other values too. */

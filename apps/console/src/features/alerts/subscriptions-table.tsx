@@ -37,7 +37,7 @@ function objectionsIn(newestFirst: readonly Delivery[]): ReadonlyMap<string, str
 const detailsOf = ({ topics, afterMinutes, repeatMinutes }: Subscription): string[] => [
   ...(topics.length > 0 ? [topics.map((topic) => topicTexts[topic].label).join(", ")] : []),
   ...(afterMinutes > 0 ? [delayTitle(afterMinutes)] : []),
-  ...(repeatMinutes > 0 ? [`Critical: ${repeatTitle(repeatMinutes).toLowerCase()}`] : []),
+  ...(repeatMinutes > 0 ? [`Critical: ${repeatTitle(repeatMinutes).toLowerCase()} until acknowledged`] : []),
 ];
 
 export interface SubscriptionsTableProps {
@@ -84,7 +84,7 @@ function SubscriptionRow({ subscription, objection, deliveries }: SubscriptionRo
   const error = subscription.flaggedBecause ?? objection;
   return (
     <Row>
-      <RowHeader className="break-all">{inert(subscription.address)}</RowHeader>
+      <RowHeader className="break-all xl:min-w-52">{inert(subscription.address)}</RowHeader>
       <Cell>{channelTexts[subscription.channel].title}</Cell>
       <Cell data-label="Severity">
         {severityTitles[subscription.minimumSeverity]}

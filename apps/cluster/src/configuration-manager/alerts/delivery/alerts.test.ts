@@ -52,7 +52,14 @@ beforeAll(async () => {
   await alerts.open(opening);
 }, DATABASE_START_MS);
 
-afterEach(() => acknowledgeAll(manager));
+afterEach(async () => {
+  const areAnnounced = async (): Promise<boolean> => {
+    const rows = await manager.database.answering((store) => store.incidentGroups.open());
+    return rows.every(({ state }) => (state as { tellAtMs?: unknown }).tellAtMs === null);
+  };
+  await waitUntil(areAnnounced, "the first messages of the test's incidents");
+  await acknowledgeAll(manager);
+});
 
 afterAll(async () => {
   await alerts.close();

@@ -173,7 +173,7 @@ test("an Alertmanager is not kept firing during a silence", async () => {
 
 test("a failing channel's address and replies reach no incident, event or other subscriber", async () => {
   const [dead, other] = [await openReceiver(), await openReceiver()];
-  const id = await world.insert("webhook", `${dead.url}/zq7?t=zq7`, "bob@example.org");
+  const id = await world.insert("webhook", `${dead.url}/zq7?t=zq7&v=1`, "bob@example.org");
   await world.insert("webhook", other.url);
   dead.status = 410;
   await world.alerts.testSend(id);
@@ -182,7 +182,7 @@ test("a failing channel's address and replies reach no incident, event or other 
   const stored = await world.database.answering(({ feed, incidents, incidentGroups }) =>
     Promise.all([feed.after(0, 5_000), incidents.list({ limit: 99, openOnly: false }), incidentGroups.open()]),
   );
-  const ofAdministrator = (await callerFor(ada).list()).map(({ address }) => address.slice(0, -4));
+  const ofAdministrator = [await callerFor(ada).list(), await callerFor(ada).deliveries({})];
   const text = JSON.stringify([stored, other.got, ofAdministrator], (_, value) =>
     typeof value === "bigint" ? 0 : value,
   );

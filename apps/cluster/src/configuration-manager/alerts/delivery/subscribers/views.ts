@@ -59,8 +59,16 @@ export function toDelivery(row: ClaimedDelivery, viewer: Viewer | null): Deliver
   };
 }
 
-/** Anybody can subscribe any URL. Without this, the error body of an internal service could be read that way. */
-function replyFor(viewer: Viewer | null, { address, verifiedAt }: AlertSubscription, reply: string): string {
-  const isWithheld = Boolean(viewer?.owner) && verifiedAt === null && /^http:/i.test(address);
-  return isWithheld ? reply.replace(/\b(\d{3}(?: [A-Za-z' -]+)?): .*/s, "$1") : reply;
+/**
+ * Anybody can subscribe any URL, so the error body of an unverified plain one, which may be an internal service, is for administrators.
+ * An error body may also quote the URL's token, which is for its owner.
+ */
+function replyFor(viewer: Viewer | null, { address, verifiedAt, owner }: AlertSubscription, reply: string): string {
+  if (viewer === null || !URL.canParse(address) || !/^https?:/i.test(address)) return reply;
+  if (viewer.owner !== null && verifiedAt === null && /^http:/i.test(address))
+    return reply.replace(/\b(\d{3}(?: [A-Za-z' -]+)?): .*/s, "$1");
+  if (viewer.name === owner) return reply;
+  const { pathname, search } = new URL(address);
+  const parts = `${pathname}${search}`.split(/[/?&=]/).filter(({ length }) => length > 2);
+  return reply.replace(/(?<=: ).*/s, (body) => parts.reduce((text, part) => text.replaceAll(part, "…"), body));
 }
