@@ -150,7 +150,7 @@ const UNSPECIFIED = {
 
 /**
  * Starts a cluster, and unless it is detached stays until it is interrupted.
- * @param whileServing called once it serves
+ * @param whileServing called once it serves, with a signal that also aborts when the cluster stops
  */
 export async function up(
   given: Partial<UpOptions> & Pick<UpOptions, "data">,
@@ -204,8 +204,9 @@ export async function up(
     await launch({ command: "down", data: options.data });
     throw error;
   }
-  whileServing?.(interrupted);
-  if (!options.detach) await untilInterrupted(options, interrupted);
+  const ended = new AbortController();
+  whileServing?.(AbortSignal.any([interrupted, ended.signal]));
+  if (!options.detach) await untilInterrupted(options, interrupted).finally(() => ended.abort());
 }
 
 /** Aborted by Ctrl-C, SIGTERM or a closed terminal. */

@@ -61,7 +61,8 @@ function run(command: string, words: readonly string[]): Promise<{ isPassed: boo
   return new Promise((resolve, reject) => {
     const options = { cwd: "/", env: {}, timeout: TRIAL_TIMEOUT_MS, killSignal: "SIGKILL" } as const;
     execFile(command, words, options, (error, stdout, stderr) => {
-      if (error && typeof error.code !== "number") reject(new Error(`the trial of ${command} did not finish`));
+      if (error?.code === "EACCES") resolve({ isPassed: false, output: `${command} is not executable` });
+      else if (error && typeof error.code !== "number") reject(new Error(`the trial of ${command} did not finish`));
       else resolve({ isPassed: !error, output: error ? stderr : stdout });
     });
   });
