@@ -194,7 +194,8 @@ describe("tRPC", () => {
     return [response.status, error.json.message];
   }
 
-  it("names the limit of an input that is nested too deeply", async () => {
+  it("names the limit of an input that is too large or nested too deeply", async () => {
+    expect(await refusalOf(`"${"x".repeat(300_000)}"`)).toEqual([413, "The body must not exceed 262144 bytes."]);
     const deep = "[".repeat(100_000) + "]".repeat(100_000);
     expect(await refusalOf(deep)).toEqual([400, "input: expected at most 64 levels of nesting"]);
   });

@@ -62,6 +62,7 @@ export interface AdministrationServer {
   close(): Promise<void>;
 }
 
+/** Body of an administrative call, except the upload of an application. @limit Sizes */
 const bodySizeMax = 256 * 1024;
 /** Procedures that need no stored records: diagnosing a failing cluster must not wait for a database. */
 const ALWAYS_SHOWN: readonly string[] = ["cluster.status", "monitoring.check"];
@@ -92,7 +93,7 @@ export async function startAdministrationServer(options: AdministrationServerOpt
         if (refused !== undefined)
           throw new TRPCError({ code: "UNAUTHORIZED", message: await apiTokens.whyRefused(refused) });
         const idempotency = idempotencyOf(req, res, info.calls.length, options.idempotencyKeys);
-        return { actor: session?.actor ?? null, audit, pseudonyms: options.pseudonyms, idempotency };
+        return { actor: session?.actor ?? null, audit, pseudonyms: options.pseudonyms, idempotency, maxBodySize };
       },
       onError({ error }) {
         if (error.code === "INTERNAL_SERVER_ERROR") options.onFault(error.cause ?? error);

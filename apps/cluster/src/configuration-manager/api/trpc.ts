@@ -28,6 +28,8 @@ export interface AdministrationContext {
   /** Absent for the manager's own calls. */
   pseudonyms?: Translation | undefined;
   idempotency?: Idempotency | undefined;
+  /** In bytes. */
+  maxBodySize?: number;
 }
 
 export interface ProcedureMeta {
@@ -64,10 +66,11 @@ const t = initTRPC
   .create({
     transformer: { input: { serialize: superjson.serialize, deserialize: readInput }, output: superjson },
     isDev: false,
-    errorFormatter({ shape, error }) {
+    errorFormatter({ shape, error, ctx }) {
       const fields = error.cause instanceof ReplayedFailure ? error.cause.fields : fieldsAtFault(error.cause);
       const { stack: _stack, ...data } = shape.data;
-      const message = describe(error, fields);
+      const isTooLarge = error.code === "PAYLOAD_TOO_LARGE" && ctx?.maxBodySize !== undefined;
+      const message = isTooLarge ? `The body must not exceed ${ctx.maxBodySize} bytes.` : describe(error, fields);
       return { ...shape, message, data: { ...data, fields } };
     },
   });
