@@ -46,7 +46,9 @@ async function answer(page: Page, name: "Approve" | "Decline" | "Withdraw"): Pro
 async function withdrawAndLoseReply(page: Page): Promise<void> {
   await page.route(/approvals\.withdraw/, async (route) => {
     await route.fetch();
-    await page.getByRole("dialog").getByRole("button", { name: "Cancel" }).click();
+    // The console sends the call again, when the dialog is already closed.
+    const cancel = page.getByRole("dialog").getByRole("button", { name: "Cancel" });
+    if (await cancel.isVisible()) await cancel.click();
     await expect(page.getByRole("dialog")).toHaveCount(0);
     await route.abort();
   });
