@@ -12,6 +12,10 @@ const sum = (values: readonly number[]): number => values.reduce((total, value) 
 const unknownProduct = {
   "unknown-product": (view: View<{ product: number }>) => productOf(view, view.input.product) === null,
 };
+const productExists = must(
+  "product-exists",
+  (view: View<{ product: number }>) => productOf(view, view.input.product) !== null,
+);
 
 /** The text of the manual at this path, if there is one. */
 function manualAt({ before }: View, path: string): string | undefined {
@@ -85,10 +89,13 @@ export default defineAcceptance<Shop>({
   },
 
   "quote-freight": {
-    accept: must("freight-follows-weight", ({ input, reply }) => {
-      const amounts = input.loads.map(({ grams }) => Math.ceil((grams * FREIGHT_CENTS_PER_KG) / 1_000));
-      return reply.body.total === sum(amounts);
-    }),
+    accept: all(
+      productExists,
+      must("freight-follows-weight", ({ input, reply }) => {
+        const amounts = input.loads.map(({ grams }) => Math.ceil((grams * FREIGHT_CENTS_PER_KG) / 1_000));
+        return reply.body.total === sum(amounts);
+      }),
+    ),
     refusals: unknownProduct,
   },
 
@@ -128,15 +135,21 @@ export default defineAcceptance<Shop>({
   },
 
   "print-label": {
-    accept: must("rows-fit-the-label", ({ input, reply }) => {
-      const rows = [input.recipient, ...input.address].map((row) => row.slice(0, LABEL_WIDTH).padEnd(LABEL_WIDTH));
-      return jsonEqual(reply.body.rows, rows);
-    }),
+    accept: all(
+      productExists,
+      must("rows-fit-the-label", ({ input, reply }) => {
+        const rows = [input.recipient, ...input.address].map((row) => row.slice(0, LABEL_WIDTH).padEnd(LABEL_WIDTH));
+        return jsonEqual(reply.body.rows, rows);
+      }),
+    ),
     refusals: unknownProduct,
   },
 
   "check-email": {
-    accept: must("verdict-is-right", ({ input, reply }) => reply.body.valid === isEmail(input.email)),
+    accept: all(
+      productExists,
+      must("verdict-is-right", ({ input, reply }) => reply.body.valid === isEmail(input.email)),
+    ),
     refusals: unknownProduct,
   },
 
@@ -163,10 +176,13 @@ export default defineAcceptance<Shop>({
   },
 
   "share-product": {
-    accept: must("mail-has-two-headers", ({ input, reply }) => {
-      const head = `From: ${oneLine(input.sender)}\r\nSubject: ${oneLine(input.subject)}`;
-      return jsonEqual(reply.body, { head, body: input.body });
-    }),
+    accept: all(
+      productExists,
+      must("mail-has-two-headers", ({ input, reply }) => {
+        const head = `From: ${oneLine(input.sender)}\r\nSubject: ${oneLine(input.subject)}`;
+        return jsonEqual(reply.body, { head, body: input.body });
+      }),
+    ),
     refusals: unknownProduct,
   },
 

@@ -88,7 +88,7 @@ function Check({ hash }: { hash: string }) {
         </Status>
       ))}
       <Status tone={data.rollback.possible ? "good" : "warn"} wrap>
-        {inert(data.rollback.sentence)}
+        {inert(data.rollback.sentence || "It can be rolled back.")}
       </Status>
       {problems.length === 0 && (
         <div className="max-w-xl">
