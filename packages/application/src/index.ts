@@ -116,6 +116,7 @@ export {
   maskedInputNames,
   maskedNames,
   maskerOf,
+  namesIn,
 } from "./privacy/masked-fields.ts";
 export { type RepairInput, type RepairWrite, repairWriteOf } from "./repair/repair-operation.ts";
 export {

@@ -4,7 +4,9 @@ import { expect, test } from "vitest";
 import { checkedFieldOf, differenceOf, shownMismatch } from "./difference.ts";
 import { MASK } from "./quarantine-payload.ts";
 
-const contracts = [{ objects: { user: { confidential: [{ field: "card" }] } } }] as unknown as ContractJson[];
+const contracts = [
+  { objects: { user: { confidential: [{ field: "card" }], schema: { properties: { text: {} } } } } },
+] as unknown as ContractJson[];
 const values = { expected: '"Smith&Sons"', actual: '"Smith&amp;Sons"' };
 
 test.each([
@@ -28,6 +30,7 @@ test.each([
   ["user/7", ["card", "4111"], false, "card of user/7", MASK],
   ["user/7", ["card"], true, "card of user/7", values.actual],
   ["reply", ["text"], false, "text of reply", MASK],
+  ["reply", ["text", "peanut"], false, `text.${MASK} of reply`, MASK],
   ["$credential/7", [], true, "$credential/7", MASK],
 ])("a mismatch in %s at %j, unmasked: %s", (object, path, unmask, field, actual) => {
   expect(shownMismatch({ object, path, ...values }, contracts, unmask)).toMatchObject({ field, actual });

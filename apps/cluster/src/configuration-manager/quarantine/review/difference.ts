@@ -1,5 +1,5 @@
 /** What a failed check found: the field, its expected value and its actual value. Pure. */
-import { ACCOUNT_PART, type ContractJson, maskedNames } from "@redoubt/application";
+import { ACCOUNT_PART, type ContractJson, maskedNames, namesIn } from "@redoubt/application";
 import { hasSecretValue, type Mismatch, POLICY_CHECK } from "@redoubt/shared";
 import { MASK } from "./quarantine-payload.ts";
 import type { Difference } from "./replay-types.ts";
@@ -43,7 +43,10 @@ export function shownMismatch(mismatch: Mismatch, contracts: readonly ContractJs
   const isOpaque = object.startsWith("$") || (object === "reply" && names.size > 0);
   const isSecret = hasSecretValue(object) || path.includes(ACCOUNT_PART);
   const confidentialAt = unmask ? -1 : path.findIndex((name) => names.has(name));
-  const shown = confidentialAt < 0 ? path : path.slice(0, confidentialAt + 1);
+  const steps = confidentialAt < 0 ? path : path.slice(0, confidentialAt + 1);
+  // A name that no schema declares is the key of a record, which is as confidential as its value.
+  const declared = new Set(isOpaque && !unmask ? namesIn(contracts) : steps);
+  const shown = steps.map((name) => (declared.has(name) || /^\d{1,3}$/.test(name) ? name : MASK));
   const field = shown.length === 0 ? object : `${shown.join(".")} of ${object}`;
   const isHidden = isSecret || confidentialAt >= 0 || (isOpaque && !unmask);
   return isHidden ? { field, expected: MASK, actual: MASK } : { field, expected, actual };
