@@ -8,7 +8,8 @@ const repositoryRoot = resolve(dirname(fileURLToPath(import.meta.url)), "../..")
 const config: NextConfig = {
   output: "standalone",
   outputFileTracingRoot: repositoryRoot,
-  turbopack: { root: repositoryRoot },
+  // Both have the parsers of URL state, which a page would otherwise load twice.
+  turbopack: { root: repositoryRoot, resolveAlias: { "nuqs/server": { browser: "nuqs" } } },
   poweredByHeader: false,
   reactStrictMode: true,
   experimental: {
@@ -20,6 +21,8 @@ const config: NextConfig = {
     serverSourceMaps: false,
     turbopackSourceMaps: false,
     turbopackInputSourceMaps: false,
+    // Whole chunks minify better than their modules, and e2e/console/size.spec.ts limits the size of a page.
+    turbopackMinifyBeforeChunking: false,
     turbopackFileSystemCacheForBuild: process.env.REDOUBT_BUILD_CACHE !== "no",
   },
   // `npm run check` checks them. The build then needs no types of the cluster, and is not repeated whenever that changes.
