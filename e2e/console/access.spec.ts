@@ -91,6 +91,8 @@ test("@long an object's value needs the permission and a reason, and masks confi
   await expect(value).toContainText(`"checking": ${json.checking}`);
   await expect(value).toContainText('"holder": "••••••"');
   await page.getByRole("button", { name: "Unmask…" }).click();
+  await expect(dialog.getByLabel("Reason")).toHaveValue("");
+  await dialog.getByLabel("Reason").fill("support case 17");
   await dialog.getByRole("button", { name: "Unmask" }).click();
   await expect(value).toContainText(/"holder": "\p{L}/u);
   await expectAccessible(page, "a value");

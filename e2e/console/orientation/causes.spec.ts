@@ -31,7 +31,7 @@ test("dragging zooms the charts, and leads to the requests of that time", async 
   await page.getByRole("textbox", { name: "Status" }).fill("4xx");
   await expect(page).toHaveURL(/status=4xx/);
   await page.getByRole("textbox", { name: "Operation" }).fill("transfer");
-  await expect(page).toHaveURL(/operation=transfer&status=4xx&from=/);
+  await expect(page).toHaveURL(/from=.*&status=4xx&operation=transfer/);
   await page.reload();
   await expect(rows.first()).toContainText(/transfer.*422/);
   await expect(rows.filter({ hasNotText: /transfer.*4\d\d/ })).toHaveCount(0);

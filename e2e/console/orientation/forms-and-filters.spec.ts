@@ -26,6 +26,7 @@ for (const [path, label, name] of [
 ] as const)
   test(`@slow the filter of ${path} keeps what is typed with pauses`, async ({ page }) => {
     await openLive(page, path);
+    if (path === "/quarantine") await page.getByRole("button", { name: "Filters" }).click();
     const field = page.getByRole("main").getByRole("textbox", { name: label, exact: true });
     await field.pressSequentially("shop-a", { delay: 330 });
     await expect(page).toHaveURL(`${path}?${name}=shop-a`);
