@@ -213,7 +213,11 @@ describe("an upgrade of a field that a lookup uses", () => {
   });
 
   test("rules that an earlier release bundled must be deployed again", () => {
-    const bundled = withPolicies(compiled(1), { byType: { note: { read: () => true } }, across: {}, effects: {} });
+    const bundled = withPolicies(compiled(1), {
+      byType: { note: { read: ({ user }) => user !== undefined } },
+      across: {},
+      effects: {},
+    });
     const fieldsOf = (contract: ContractJson) => requiredEdits(contract).map(({ field }) => field);
     expect(fieldsOf(bundled)).toContain("$policies");
     expect(fieldsOf({ ...bundled, acceptanceCode: { asynchronous: [] } })).not.toContain("$policies");
