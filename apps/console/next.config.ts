@@ -19,6 +19,8 @@ const config: NextConfig = {
     proxyTimeout: 120_000,
     // The console runs without --enable-source-maps, and the package leaves the maps out.
     serverSourceMaps: false,
+    // A few large scripts compress better than many small ones.
+    turbopackChunking: { minChunkSize: 300_000, maxMergeChunkSize: 600_000 },
     turbopackSourceMaps: false,
     turbopackInputSourceMaps: false,
     // Whole chunks minify better than their modules, and e2e/console/size.spec.ts limits the size of a page.

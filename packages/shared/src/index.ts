@@ -16,6 +16,7 @@ export * from "./events/detectors.ts";
 export * from "./events/diagnosis.ts";
 export * from "./events/event-page.ts";
 export * from "./events/feed.ts";
+export * from "./events/feed-values.ts";
 export * from "./events/misbehaviour.ts";
 export * from "./events/mismatch.ts";
 export * from "./events/request-state.ts";

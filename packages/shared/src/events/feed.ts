@@ -8,10 +8,9 @@ import { z } from "zod";
 import { ATTEMPT_TARGET_LENGTH_MAX, attemptActs, attemptWitnesses } from "./attempts.ts";
 import { SERVER_COMPONENTS } from "../components.ts";
 import { failureCauses } from "./diagnosis.ts";
+import { feedSeverities, quarantineReasons, quarantineStates } from "./feed-values.ts";
 import { misbehaviourActs, replacementStates } from "./misbehaviour.ts";
 
-/** How urgent an event is. "critical" means that no fault tolerance is left or a wrong reply may have been released. */
-export const feedSeverities = ["info", "notice", "warning", "critical"] as const;
 export const feedSeveritySchema = z.enum(feedSeverities);
 export type FeedSeverity = z.infer<typeof feedSeveritySchema>;
 
@@ -28,32 +27,9 @@ export const serverStates = ["starting", "up", "suspect", "down", "stopping", "d
 export const serverStateSchema = z.enum(serverStates);
 export type ServerState = z.infer<typeof serverStateSchema>;
 
-/** Why a request was quarantined, as a category of evidence. */
-export const quarantineReasons = [
-  "signature",
-  "rule",
-  "acceptance-test",
-  "access-violation",
-  "checksum-mismatch",
-  "repeated-timeout",
-  "crash",
-  "leak",
-  "replica-flood",
-  "intrusion-detection",
-] as const;
 export const quarantineReasonSchema = z.enum(quarantineReasons);
 export type QuarantineReason = z.infer<typeof quarantineReasonSchema>;
 
-/** Review states of a quarantined request; doing nothing leaves it quarantined, and an expired one is rejected, never released. */
-export const quarantineStates = [
-  "new",
-  "claimed",
-  "waiting-second",
-  "released",
-  "confirmed",
-  "expired",
-  "rejected",
-] as const;
 export const quarantineStateSchema = z.enum(quarantineStates);
 export type QuarantineState = z.infer<typeof quarantineStateSchema>;
 

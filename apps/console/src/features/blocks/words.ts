@@ -1,5 +1,5 @@
 /** Display text for blocked and allowed names. Pure. */
-import { quarantineReasonSchema } from "@redoubt/shared";
+import { quarantineReasons } from "@redoubt/shared";
 import { inert } from "../../text/inert.ts";
 import { reasonTitles } from "../quarantine/words.ts";
 
@@ -20,8 +20,8 @@ export const nameOf = (sender: Sender): string => `${typeOf(sender)} ${inert(sen
 
 /** A cause detected by the cluster has a title; a reason that a user entered is shown as typed. */
 export function causeTitle(reason: string): string {
-  const known = quarantineReasonSchema.safeParse(reason);
-  return known.success ? reasonTitles[known.data] : inert(reason);
+  const known = quarantineReasons.find((each) => each === reason);
+  return known ? reasonTitles[known] : inert(reason);
 }
 
 const COMMANDS = {

@@ -8,8 +8,14 @@ import { ToneIcon } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { repeatKeyOf, sentenceOf, toneOfEvent } from "./event-text";
 
+interface EventListProps {
+  events: readonly FeedEvent[];
+  limit: number;
+  describe?: (event: FeedEvent) => string;
+}
+
 /** Newest first. Repeats are one line, with the text and time of the newest. */
-export function EventList({ events, limit }: { events: readonly FeedEvent[]; limit: number }) {
+export function EventList({ events, limit, describe = sentenceOf }: EventListProps) {
   if (events.length === 0) return <Empty title="No events yet" />;
   return (
     <ol aria-label="Recent events" className="divide-y divide-line rounded-md border border-line bg-surface">
@@ -17,7 +23,7 @@ export function EventList({ events, limit }: { events: readonly FeedEvent[]; lim
         .slice(0, limit)
         .map(({ key, first: event, count }) => {
           const href = pageOfEvent(event);
-          const sentence = sentenceOf(event);
+          const sentence = describe(event);
           return (
             <li key={key} className="flex items-start gap-2.5 px-3 py-[7px]">
               <ToneIcon tone={toneOfEvent(event)} className="mt-[3px]" />

@@ -43,11 +43,3 @@ test("a crash loop and a flood are one line for each state and sender, with the 
     "1 Rejected a request from 10.0.0.2 with 403: blocked",
   ]);
 });
-
-test.each([
-  ["clients.add", "ada: Add client shop"],
-  ["gadgets.setColour", "ada: Gadgets: set colour (shop)"],
-])("the audit action %s is shown in words", (action, sentence) => {
-  const event: FeedEvent = { ...envelope, kind: "audit.appended", entry: 1, actor: "ada", action, subject: "shop" };
-  expect(sentenceOf(event)).toBe(sentence);
-});

@@ -3,7 +3,6 @@
  * catalogue.
  */
 import {
-  auditSummary,
   checkTitle,
   type FeedEvent,
   type FeedEventKind,
@@ -64,7 +63,8 @@ const sentences: Sentences = {
       ? `Acceptance test suspect: “${checkTitle(check)}” of ${operation}. ${cause}`
       : `Circuit breaker closed for “${checkTitle(check)}” of ${operation}: ${cause}`,
   "alert.delivery": ({ channel, state, detail }) => `Alert by ${channel} ${state}: ${detail}`,
-  "audit.appended": (event) => `${event.actor}: ${auditSummary(event)}`,
+  // The first page shows none of these, and does not load the words for all actions. `EventsAbout` has them.
+  "audit.appended": ({ actor, action, subject }) => `${actor}: ${action} ${subject}`,
 };
 
 export function sentenceOf(event: FeedEvent): string {

@@ -6,7 +6,6 @@ import { AccentLink } from "@/ui/link";
 import { Section } from "@/ui/page";
 import { Troubles } from "../health/troubles";
 import { useService } from "../health/use-service";
-import { LongActions } from "../shell/long-actions";
 import { useOpenItems } from "../shell/use-open-counts";
 import { Tour } from "../tour/tour";
 import { Attention } from "./attention";
@@ -18,7 +17,8 @@ import { domainsText } from "./tolerance";
 import { Topology } from "./topology/topology";
 import { Traffic } from "./traffic";
 
-/** Rarely shown, so it stays out of the first page's script. */
+/** Rarely shown, so they stay out of the first page's script. */
+const LongActions = lazy(async () => ({ default: (await import("../shell/long-actions")).LongActions }));
 const SeparationBanner = lazy(async () => ({
   default: (await import("@/features/nodes/separation-banner")).SeparationBanner,
 }));
@@ -48,7 +48,11 @@ export function OverviewPanel() {
       )}
       <Troubles className="mb-4" />
       <Attention open={open} stale={stale} reason={service.reason} />
-      <LongActions />
+      {status?.actions?.[0] && (
+        <Suspense>
+          <LongActions />
+        </Suspense>
+      )}
       {status?.nodes.some(({ servers }) => servers.some(({ separation }) => separation?.mechanism === "none")) && (
         <Suspense>
           <SeparationBanner nodes={status.nodes} />

@@ -1,14 +1,20 @@
 "use client";
+import { auditSummary, type FeedEvent } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
 import { useTRPC } from "@/live/trpc";
+import { inert } from "@/text/inert";
 import { Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { EventList } from "../overview/event-list";
+import { sentenceOf } from "../overview/event-text";
 
 const eventsRead = 100;
 const linesShown = 20;
 const refreshMs = 15_000;
+
+const describe = (event: FeedEvent): string =>
+  event.kind === "audit.appended" ? inert(`${event.actor}: ${auditSummary(event)}`) : sentenceOf(event);
 
 /** The newest events about one node, server or client. */
 export function EventsAbout({ kind, name }: { kind: "node" | "server" | "client"; name: string }) {
@@ -30,7 +36,7 @@ export function EventsAbout({ kind, name }: { kind: "node" | "server" | "client"
       {data === undefined ? (
         <Unavailable error={error} what="the events" />
       ) : (
-        <EventList events={data} limit={linesShown} />
+        <EventList events={data} limit={linesShown} describe={describe} />
       )}
     </Section>
   );
