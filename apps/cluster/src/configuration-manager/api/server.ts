@@ -63,7 +63,7 @@ export interface AdministrationServer {
 }
 
 /** Body of an administrative call, except the upload of an application. @limit Sizes */
-const bodySizeMax = 256 * 1024;
+const BODY_BYTES_MAX = 256 * 1024;
 /** Procedures that need no stored records: diagnosing a failing cluster must not wait for a database. */
 const ALWAYS_SHOWN: readonly string[] = ["cluster.status", "monitoring.check"];
 /** How long other calls wait for the records to load. */
@@ -99,7 +99,7 @@ export async function startAdministrationServer(options: AdministrationServerOpt
         if (error.code === "INTERNAL_SERVER_ERROR") options.onFault(error.cause ?? error);
       },
     });
-  const [ordinary, large] = [handlerUpTo(bodySizeMax), handlerUpTo(upload.lengthMax + bodySizeMax)];
+  const [ordinary, large] = [handlerUpTo(BODY_BYTES_MAX), handlerUpTo(upload.lengthMax + BODY_BYTES_MAX)];
   const trpc: RequestListener = async (request, response) => {
     if (pathOf(request) !== `/trpc/${upload.procedure}`) return ordinary(request, response);
     // Only a caller who may deploy can make the manager hold a large body. The others get their refusal as usual.
