@@ -132,7 +132,9 @@ describe("a forged identity", () => {
 test("a new version cannot turn a secret into an ordinary field", () => {
   const open = { ...contract.operations["open-note"], input: z.object({ pin: z.string() }) };
   const next = compileContract({ ...contract, version: 2, operations: { ...contract.operations, "open-note": open } });
-  expect(next.ok && compareContracts(kit.contract, next.value).problems).toMatchObject([
-    { where: "operation open-note", message: expect.stringContaining("pin must stay a secret()") },
-  ]);
+  const { problems = [] } = next.ok ? compareContracts(kit.contract, next.value) : {};
+  expect(
+    problems.filter(({ accept }) => accept === undefined),
+    "no consent helps",
+  ).toMatchObject([{ where: "operation open-note", message: expect.stringContaining("pin must stay a secret()") }]);
 });

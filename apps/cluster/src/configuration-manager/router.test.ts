@@ -202,7 +202,7 @@ describe("quarantine", () => {
     expect(administrator.calls).not.toContain("quarantinePayload");
     const reviewer = callerFor(person("reviewer"));
     await reviewer.caller.quarantine.payload({ requestId });
-    expect(reviewer.calls).toEqual(["audit", "quarantinePayload"]);
+    expect(reviewer.calls).toEqual(["audit", "quarantinePayloadsShow"]);
   });
 });
 

@@ -1,5 +1,10 @@
 /** Checks the `lookups` of an object type, and finds out which of its fields they depend on. */
-import { type ContractJson, type JsonSchema, type ObjectContract, objectContractOf } from "../contract/contract-json.ts";
+import {
+  type ContractJson,
+  type JsonSchema,
+  type ObjectContract,
+  objectContractOf,
+} from "../contract/contract-json.ts";
 import { alternativesOf, fieldSchemas, typesOf } from "../contract/http-contract.ts";
 import { fieldAt, isKeySchema } from "../contract/schema/schema-path.ts";
 import { type PathStep, parseTemplate } from "../contract/template.ts";
@@ -91,7 +96,9 @@ export function compareLookups(
 ): void {
   for (const type of Object.values(after.objects)) {
     const old = objectContractOf(before, `${type.type}/`);
-    const added = old && lookupPathsInto(after, type).find((steps) => isAlwaysSet(type.schema, steps) && !isAlwaysSet(old.schema, steps));
+    const added =
+      old &&
+      lookupPathsInto(after, type).find((steps) => isAlwaysSet(type.schema, steps) && !isAlwaysSet(old.schema, steps));
     if (added)
       problem(
         `object ${type.type}`,

@@ -54,4 +54,8 @@ function needsMatch(run: (forMissing?: string, forField?: string) => Probe, give
 }
 
 /** The keys of records and the names of objects may be personal data. */
-const nameOf = (path: string): string => path.replace(/^value\[[^\]]+\]/, "object").split(".", 2).join(".");
+const nameOf = (path: string): string =>
+  path
+    .replace(/^value\[[^\]]+\]/, "object")
+    .split(".", 2)
+    .join(".");

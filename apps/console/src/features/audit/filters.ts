@@ -1,6 +1,6 @@
 /** The log's filters, kept in the URL so that a link shows what its sender saw. Pure. */
 import { createParser, type inferParserType } from "nuqs/server";
-import { urlChoice, urlMatch, urlText } from "@/ui/forms/url-state";
+import { urlChoice, urlMatch, urlText } from "../../ui/forms/url-state.ts";
 
 export const outcomes = ["succeeded", "refused", "failed", "unknown"] as const;
 export const pageSize = 200;
