@@ -45,11 +45,16 @@ test("the search finds pages and actions by keyboard", async ({ page }) => {
   await page.keyboard.type("back");
   await expect(page.getByRole("listbox", { name: "Results" }).getByRole("option")).toHaveText([
     /^Back up now/,
+    /^Schedule backups/,
+    /^Verify a backup/,
+    /^Backtest a rule/,
+    /^Roll back the application/,
     /^Storage/,
+    /^Change the number of servers/,
     /^Look up “back”/,
   ]);
   await expectAccessible(page, "the results of a search");
-  await page.keyboard.press("ArrowDown");
+  for (let row = 0; row < 5; row++) await page.keyboard.press("ArrowDown");
   await page.keyboard.press("Enter");
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("Storage");
 
