@@ -134,7 +134,7 @@ test("a new version cannot turn a secret into an ordinary field", () => {
   const next = compileContract({ ...contract, version: 2, operations: { ...contract.operations, "open-note": open } });
   const { problems = [] } = next.ok ? compareContracts(kit.contract, next.value) : {};
   expect(
-    problems.filter(({ accept }) => accept === undefined),
+    problems.filter((problem) => !("accept" in problem)),
     "no consent helps",
   ).toMatchObject([{ where: "operation open-note", message: expect.stringContaining("pin must stay a secret()") }]);
 });
