@@ -90,7 +90,7 @@ describe("coincidence", () => {
   });
 });
 
-test("an operation is said to fail on other inputs only if dry runs have shown that", () => {
+test("a review reports that other inputs fail too only if dry runs have shown that", () => {
   const proofOf = (diagnosis: object) =>
     conclusionOf(caseOf({ diagnosis: { cause: "operation", objects: [], ...diagnosis } })).proof.join();
   expect(proofOf({})).toContain("This input, or the data that it read, may have triggered the fault.");
