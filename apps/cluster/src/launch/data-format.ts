@@ -29,6 +29,7 @@ const CHANGES = [
   "replicas and masters build their stores from their journals, which takes minutes for a million objects, and the masters' databases drop repeated columns (20261229000000_narrow_heads)",
   "the history may hold conflicts that testers verified, and contracts may have unique entries with a condition; the stamps of the databases name their timelines (20270103000001_stamp_timeline)",
   "the manager's database keeps the idempotency keys of administrative changes (20270105000116_idempotency_keys) and links rejected requests to their later runs (20270105000416_later_runs); calls in the outbox record where they were sent; the addresses of alert channels are removed from incidents, events and the audit log (20270105001168_alert_records)",
+  "records in the shapes of earlier formats are rewritten",
 ];
 
 /** What will be migrated. Throws RefusedError for a folder that a newer version has written to. */
