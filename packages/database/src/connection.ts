@@ -6,7 +6,8 @@
  */
 import pg from "pg";
 import { requireAuthentication } from "./authentication.ts";
-import { firstConnection, needsWritable, READ_ONLY, requireWritable, serversOf } from "./hosts.ts";
+import { type PrimaryCheck, READ_ONLY, requirePrimary } from "./failover/primary.ts";
+import { firstConnection, needsWritable, serversOf } from "./hosts.ts";
 import { channelBindingOf, negotiationOf, type TlsAttempt, tlsAttempts, withoutTlsParameters } from "./tls.ts";
 
 export const connectTimeoutMs = 10_000;
@@ -102,7 +103,7 @@ function connectToAny(
     const client = new Client({ ...configOf(serverUrl, timeoutMs), ...options, ssl });
     try {
       await client.connect();
-      if (needsWritable(url)) await requireWritable(client, timeoutMs);
+      if (needsWritable(url)) await requirePrimary(client, url, { timeoutMs });
       return { client, url: serverUrl };
     } catch (error) {
       close(client);
@@ -124,25 +125,37 @@ export async function connectClient(
   return (await connectToAny(url, connectTimeoutMs, options)).client;
 }
 
+/** Rejects unless a pool could work on the database now. It connects and checks as a pool does, but never reuses a connection. */
+export async function probePrimary(url: string, check: Omit<PrimaryCheck, "mayBeReadOnly">): Promise<void> {
+  const client = await connectClient(url);
+  await requirePrimary(client, url, check).finally(() => close(client));
+}
+
 type ConnectCallback = (error: Error | undefined, client: pg.PoolClient | undefined, done: () => void) => void;
 
 /**
  * Connects at the first query and reconnects after connections are lost. It keeps the TLS mode that worked while it has
  * connections. When it has none or has failed to connect, it rereads the certificate files, and looks for the server that
  * accepts writes.
+ *
+ * A connection is checked each time it is handed out, for reads too. If it has stopped reaching the primary, all are replaced.
  */
 export class Pool extends pg.Pool {
   readonly #url: string;
   readonly #timeoutMs: number;
   readonly #hasSeveralServers: boolean;
+  readonly #isStamped: boolean;
+  /** For each connection that has been used, the value of `#drops` at that time. */
+  readonly #used = new WeakMap<pg.PoolClient, number>();
+  #drops = 0;
   #attempts: readonly TlsAttempt[] | undefined;
   /** The URL of the server in use. */
   #server: Promise<string> | undefined;
   #isLocating = false;
 
-  constructor(url: string, connectionsMax: number, timeoutMs: number) {
-    const onConnect = needsWritable(url) ? (client: pg.ClientBase) => requireWritable(client, timeoutMs) : undefined;
-    super({ ...configOf(url, timeoutMs), max: connectionsMax, idleTimeoutMillis: idleTimeoutMs, Client, onConnect });
+  constructor(url: string, connectionsMax: number, timeoutMs: number, { isStamped = false } = {}) {
+    super({ ...configOf(url, timeoutMs), max: connectionsMax, idleTimeoutMillis: idleTimeoutMs, Client });
+    this.#isStamped = isStamped;
     this.#url = url;
     this.#timeoutMs = timeoutMs;
     this.#hasSeveralServers = serversOf(url).length > 1;
@@ -152,13 +165,45 @@ export class Pool extends pg.Pool {
   override connect(): Promise<pg.PoolClient>;
   override connect(callback: ConnectCallback): void;
   override connect(callback?: ConnectCallback): Promise<pg.PoolClient> | undefined {
-    const connecting = this.#hasSeveralServers ? this.#connectToWritable() : this.#connect(this.#url);
+    const connecting = this.#checkOut();
     if (callback === undefined) return connecting;
     connecting.then(
       (client) => callback(undefined, client, client.release),
       (error: Error) => callback(error, undefined, () => undefined),
     );
     return undefined;
+  }
+
+  async #checkOut(): Promise<pg.PoolClient> {
+    for (;;) {
+      const client = await (this.#hasSeveralServers ? this.#connectToWritable() : this.#connect(this.#url));
+      const [usedAt, drops] = [this.#used.get(client), this.#drops];
+      const isNew = usedAt === undefined;
+      // A single address has no better server to offer than the one that a new connection reaches.
+      const mayBeReadOnly = isNew && !needsWritable(this.#url);
+      try {
+        if (isNew || usedAt === drops) {
+          const check = { timeoutMs: this.#timeoutMs, isStamped: this.#isStamped, mayBeReadOnly };
+          await requirePrimary(client, this.#url, check);
+          this.#used.set(client, drops);
+          return client;
+        }
+      } catch (error) {
+        if (drops === this.#drops) this.#dropAll();
+        if (isNew) {
+          client.release(true);
+          throw error;
+        }
+      }
+      client.release(true);
+    }
+  }
+
+  /** Each connection is closed when its turn comes, without a check that might wait for a server that has vanished. */
+  #dropAll(): void {
+    this.#drops++;
+    this.#attempts = undefined;
+    if (!this.#isLocating) this.#server = undefined;
   }
 
   async #connectToWritable(): Promise<pg.PoolClient> {

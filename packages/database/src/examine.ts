@@ -2,11 +2,13 @@
 import { unescape as decode } from "node:querystring";
 import type pg from "pg";
 import { connectClient } from "./connection.ts";
-import { serversOf } from "./hosts.ts";
+import { locationOf } from "./hosts.ts";
 import { schemaOf } from "./session.ts";
 import { parametersOf, TlsSettingError } from "./tls.ts";
 
 export { type CredentialKind, revokeCredentials } from "./credentials.ts";
+export { isLaterTimeline, STAMP_TABLE, STANDBY } from "./failover/primary.ts";
+export { locationOf } from "./hosts.ts";
 export { repairAuditTimes } from "./manager/audit-times.ts";
 export * from "./stamp.ts";
 export { ignoredParameters } from "./tls.ts";
@@ -19,12 +21,6 @@ export interface ExaminedDatabase {
   readonly fault?: string;
   /** `new`: no tables; `ours`: tables of a cluster; `foreign`: other tables. */
   readonly content?: "new" | "ours" | "foreign";
-}
-
-/** Database and servers of a URL, the same for its different spellings. */
-export function locationOf(url: string): string {
-  const servers = serversOf(url).map(({ host, port }) => `${host.startsWith("/") ? host : host.toLowerCase()}:${port}`);
-  return `${decode(new URL(url).pathname.slice(1))} on ${servers.sort().join()}`;
 }
 
 /** Server, database and user of a URL: never the password. */

@@ -91,7 +91,7 @@ test("a store whose first connection failed connects once the database accepts i
 });
 
 test("a pool timeout and a database out of connections are transient failures", async () => {
-  const client = new PrismaClient({ adapter: poolAdapter(url, 1, 2_000) });
+  const client = new PrismaClient({ adapter: poolAdapter(url, 1, { timeoutMs: 2_000 }) });
   const outcome = await client.$transaction(async (holder) => {
     await holder.$queryRaw`SELECT 1`;
     return failureOf(client.clusterSetting.findMany());

@@ -1,13 +1,10 @@
 /** URLs that name several servers, of which Redoubt uses the one that accepts writes (docs/operate/postgres.md#failover). */
 import { unescape as decode } from "node:querystring";
-import type pg from "pg";
 import { isTransient } from "./failures.ts";
 import { parametersOf } from "./tls.ts";
 
 /** The head start of each server over the next, so that one that does not answer delays nothing for long. */
 const STAGGER_MS = 250;
-/** PostgreSQL's code for a write on a standby. */
-export const READ_ONLY = "25006";
 
 export interface Server {
   readonly host: string;
@@ -35,10 +32,10 @@ export function serversOf(url: string): Server[] {
 export const needsWritable = (url: string): boolean =>
   /^(read-write|primary)$/.test(parametersOf(url).get("target_session_attrs") ?? "") || serversOf(url).length > 1;
 
-export async function requireWritable(client: pg.ClientBase, timeoutMs: number): Promise<void> {
-  const query = { text: "SHOW transaction_read_only", query_timeout: timeoutMs };
-  const { rows } = await client.query<{ transaction_read_only: string }>(query);
-  if (rows[0]?.transaction_read_only === "on") throw Object.assign(new Error("it is read-only"), { code: READ_ONLY });
+/** Database and servers of a URL, the same for its different spellings. */
+export function locationOf(url: string): string {
+  const servers = serversOf(url).map(({ host, port }) => `${host.startsWith("/") ? host : host.toLowerCase()}:${port}`);
+  return `${decode(new URL(url).pathname.slice(1))} on ${servers.sort().join()}`;
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Repositories for the databases of the state masters and the configuration manager. No other package imports Prisma.
  */
-export { connectClient } from "./connection.ts";
+export { connectClient, probePrimary } from "./connection.ts";
 export { isTransient } from "./failures.ts";
 export type {
   AlertSubscription,

@@ -15,12 +15,16 @@ export const transactionOptions = {
 type Adapter = Pick<PrismaPg, "provider" | "adapterName" | "connect">;
 
 /** Prisma qualifies every table with `public` unless its adapter names a schema, so the first connection looks it up. */
-export function poolAdapter(url: string, connectionsMax: number, timeoutMs = connectTimeoutMs): Adapter {
+export function poolAdapter(
+  url: string,
+  connectionsMax: number,
+  { timeoutMs = connectTimeoutMs, isStamped = false } = {},
+): Adapter {
   return {
     provider: "postgres",
     adapterName: "@prisma/adapter-pg",
     async connect() {
-      const pool = new Pool(url, connectionsMax, timeoutMs);
+      const pool = new Pool(url, connectionsMax, timeoutMs, { isStamped });
       try {
         return await new PrismaPg(pool, { schema: await schemaOf(pool), disposeExternalPool: true }).connect();
       } catch (error) {

@@ -4,20 +4,12 @@
  */
 import type pg from "pg";
 import { connectClient, Pool } from "./connection.ts";
+import { NO_TIMELINE_CODES, SERVER_TIMELINE, STAMP_TABLE, UNDEFINED_TABLE } from "./failover/primary.ts";
 import { endLogins, lastAuditEntry, restoreSnapshot, snapshotSql, type TableRows } from "./failover/snapshot.ts";
 import { TimedClient } from "./timed-client.ts";
 
 const TIMEOUT_MS = 5_000;
 const RECOVERY_TIMEOUT_MS = 30_000;
-/** In place of the timeline of a server that has not been promoted. */
-export const STANDBY = "standby";
-/** The name of the current WAL file has the new timeline at once; the control file only after a checkpoint. */
-const SERVER_TIMELINE = `CASE WHEN pg_is_in_recovery() THEN '${STANDBY}' ELSE
-  (SELECT system_identifier FROM pg_control_system()) || ':' || left(pg_walfile_name(pg_current_wal_lsn()), 8) END`;
-/** What servers answer that forbid or lack those functions. */
-const NO_TIMELINE_CODES = ["42501", "42883", "0A000", "55000"];
-const UNDEFINED_TABLE = "42P01";
-export const STAMP_TABLE = "ClusterStamp";
 
 export interface Stamp {
   readonly cluster: string;
@@ -41,7 +33,7 @@ export interface DatabaseFailover {
 }
 
 export interface ReadStamp extends Stamp {
-  /** `SYSTEM:TIMELINE` of the server that answered, or {@link STANDBY}. Undefined if it does not say. */
+  /** `SYSTEM:TIMELINE` of the server that answered, or `standby`. Undefined if it does not say. */
   readonly server?: string | undefined;
   /** That of the server on which it was last advanced. Undefined before the migration that adds it. */
   readonly timeline?: string | null;

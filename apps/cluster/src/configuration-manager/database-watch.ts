@@ -5,6 +5,7 @@ import { withTimeout } from "../runtime/async/promises.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { databasesOf, databaseUrl, externalDatabases } from "../runtime/databases.ts";
 import { readDatabaseRecord, type StampedDatabase, writeDatabaseRecord } from "../runtime/identity/database-record.ts";
+import { MANAGER_RESTARTS } from "../node-agent/planned-restart.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 import type { LoginDatabase } from "./access/people/sessions.ts";
@@ -19,8 +20,6 @@ const CHECK_MS = 2_000;
 /** An audit entry precedes its change, so the stamp advances once more after it. */
 const ADVANCES_PER_CHANGE = 2;
 const STOP_LIMIT_MS = 1_000;
-/** EX_TEMPFAIL. */
-const RESTART = 75;
 
 export function guardsOf({ environment, layout, log }: ServerProcess, cluster: ClusterFile): ManagerStorage["guards"] {
   const { data, node } = environment;
@@ -38,7 +37,7 @@ export function guardsOf({ environment, layout, log }: ServerProcess, cluster: C
   // What the manager has loaded, such as its position in the feed, may be ahead of the database.
   manager.onFailover = () => {
     log.error("the manager's database has failed over; restarting");
-    process.exit(RESTART);
+    process.exit(MANAGER_RESTARTS);
   };
   return { manager, auth: guardOf("auth") };
 }
@@ -116,7 +115,7 @@ export function watchDatabases(manager: Manager, hasLease: boolean): void {
     // Until then it keeps the servers configured, from what it has loaded.
     if (hasLease ? isRefused : wasRefused && !isRefused) {
       server.log.error("the manager's database was replaced; restarting");
-      process.exit(RESTART);
+      process.exit(MANAGER_RESTARTS);
     }
     wasRefused = isRefused;
   };

@@ -30,6 +30,9 @@ export function announceRestart(
 
 export const endRestart = (data: string): void => rmSync(dataLayout(data).plannedRestart, { force: true });
 
+/** The exit code of a manager that restarts because its database was replaced. It is no crash. */
+export const MANAGER_RESTARTS = 76;
+
 function readPlan(data: string, ageMaxMs: number): z.infer<typeof planSchema> | undefined {
   try {
     const plan = planSchema.parse(JSON.parse(readFileSync(dataLayout(data).plannedRestart, "utf8")));

@@ -2,6 +2,7 @@ import type { ServerOrder } from "@redoubt/shared";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { ProcessRecord, ProcessSupervisor } from "../adapters/supervisor/index.ts";
 import { deferred } from "../adapters/testing/wait.ts";
+import { MANAGER_RESTARTS } from "./planned-restart.ts";
 import { ServerRunner } from "./server-runner.ts";
 
 /** The manager certifies itself, so that nothing here waits for a certificate. */
@@ -105,6 +106,15 @@ describe("a server's next process", () => {
     await pauseMs();
     end();
     expect(runner.report.lastExit).not.toHaveProperty("isOrdered");
+  });
+
+  it.each([
+    ["configuration-manager", true],
+    ["execution-server", false],
+  ] as const)("of a %s that asks for a restart by its exit code has not failed: %s", async (component, isOrdered) => {
+    await runner.follow({ ...ORDER, component });
+    const exit = { adopted: false, signal: null, exitCode: MANAGER_RESTARTS };
+    expect(runner.ended(records.at(-1) as ProcessRecord, exit)).toBe(isOrdered);
   });
 
   it("reports an unknown cause only if an adopted process exited by itself", async () => {

@@ -23,6 +23,7 @@ import { TLS_FILES } from "../runtime/data-layout.ts";
 import { writeForServer, writeKeys } from "../runtime/identity-files.ts";
 import { isIdentityOld } from "../runtime/identity-renewal.ts";
 import { processIncarnation } from "../runtime/incarnation.ts";
+import { MANAGER_RESTARTS } from "./planned-restart.ts";
 import { EARLIER_RELEASE, NOT_SEPARATED_CAUSE, NotSeparatedError } from "./separation/requirement.ts";
 import type { Separated } from "./separation/separator.ts";
 
@@ -218,6 +219,7 @@ export class ServerRunner {
     if (record.pid !== this.#record?.pid) return false;
     this.#record = undefined;
     this.#isShutDown ||= this.#dependencies.isRestartPlanned(record);
+    this.#isShutDown ||= this.order.component === "configuration-manager" && end.exitCode === MANAGER_RESTARTS;
     this.#nativeCrashes = NATIVE_CRASHES.has(end.signal) ? this.#nativeCrashes + 1 : 0;
     if (this.#nativeCrashes > 0 && this.#nativeCrashes % 2 === 0) this.#dependencies.discardStore?.();
     const isOrdered = this.#isShutDown || this.order.desired !== "running";

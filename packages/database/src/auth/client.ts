@@ -8,5 +8,5 @@ const connectionsMax = 5;
 
 /** Connects lazily; `$disconnect()` closes the connection. */
 export function createAuthClient(url: string): AuthClient {
-  return new PrismaClient({ adapter: poolAdapter(url, connectionsMax), transactionOptions });
+  return new PrismaClient({ adapter: poolAdapter(url, connectionsMax, { isStamped: true }), transactionOptions });
 }

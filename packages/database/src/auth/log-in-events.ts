@@ -5,7 +5,8 @@
  */
 import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
-import { connectClient } from "../connection.ts";
+import { connectClient, connectTimeoutMs } from "../connection.ts";
+import { requirePrimary } from "../failover/primary.ts";
 import { storableText } from "../manager/storable.ts";
 import { isPooled } from "../session.ts";
 import type { AuthClient } from "./client.ts";
@@ -79,6 +80,13 @@ export async function listenForLogIns(url: string, { onEvent, onEnd }: LogInList
     await client.end();
     throw error;
   }
+  // A former primary keeps the connection open, and never notifies it again.
+  const check = (): void =>
+    void requirePrimary(client, url, { timeoutMs: connectTimeoutMs }).then(
+      () => timer.refresh(),
+      () => client.end(),
+    );
+  const timer = setTimeout(check, POLL_MS).unref();
   return () => client.end();
 }
 

@@ -53,7 +53,10 @@ export interface ManagerStore {
 
 /** Connects lazily, and reconnects after a database restart. */
 export function openManagerStore(url: string): ManagerStore {
-  const client = new PrismaClient({ adapter: poolAdapter(url, connectionsMax), transactionOptions });
+  const client = new PrismaClient({
+    adapter: poolAdapter(url, connectionsMax, { isStamped: true }),
+    transactionOptions,
+  });
   return {
     apiTokens: new ApiTokenRepository(client),
     attributions: new AttributionRepository(client),

@@ -30,6 +30,8 @@ export interface DebianPostgres {
   /** For a standby: it receives what its primary has written so far, and nothing after that. */
   disconnect(primary: DebianPostgres): Promise<void>;
   promote(): Promise<void>;
+  /** As a switchover does to a primary that keeps running. Its connections stay open. */
+  makeReadOnly(): Promise<void>;
   /** Can be called again. */
   stop(): Promise<void>;
 }
@@ -133,6 +135,11 @@ async function startServer(
       await query("ALTER SYSTEM SET primary_conninfo = ''");
       await query("SELECT pg_reload_conf()");
       await untilTrue({ query }, "NOT EXISTS (SELECT FROM pg_stat_wal_receiver)");
+    },
+    async makeReadOnly() {
+      await query("ALTER SYSTEM SET default_transaction_read_only = on");
+      await query("SELECT pg_reload_conf()");
+      await untilTrue({ query }, "current_setting('transaction_read_only') = 'on'");
     },
     promote: async () => void (await query("SELECT pg_promote()")),
     async stop() {

@@ -49,8 +49,19 @@ async function replicated(kind: DatabaseKind) {
     await primary.stop();
     await standby.promote();
   };
-  const isRevoked = async (): Promise<boolean> => (await store.clients.list())[0]?.revokedAt instanceof Date;
-  return { ...active, url, store, lose: () => standby.disconnect(primary), revoke, failOver, isRevoked, standby };
+  const isRevoked = async (): Promise<boolean> =>
+    (await standby.query(`SELECT FROM "Client" WHERE "revokedAt" IS NOT NULL`, "manager")).length > 0;
+  return {
+    ...active,
+    url,
+    store,
+    lose: () => standby.disconnect(primary),
+    revoke,
+    failOver,
+    isRevoked,
+    primary,
+    standby,
+  };
 }
 
 describe("a promoted standby", { timeout: LIMIT_MS }, () => {
@@ -85,6 +96,29 @@ describe("a promoted standby", { timeout: LIMIT_MS }, () => {
     expect(failovers).toMatchObject([{ lost: { from: expect.any(Number) }, isComplete: true }]);
     await guard.forgetFailovers(url, failovers);
     expect(await guard.keep(url, false)).toEqual([]);
+  });
+
+  test("keeps a revocation that was confirmed while the former primary ran on, read-only", async () => {
+    const { guard, url, store, lose, revoke, isRevoked, primary, standby } = await replicated("external");
+    await lose();
+    await store.settings.set("screening.allowed", [], "ada", new Date());
+    await guard.record(url);
+    await primary.makeReadOnly();
+    await standby.promote();
+    await expect(revoke()).rejects.toThrow("no manager has recovered it yet");
+    await guard.verify(url);
+    await revoke();
+    await guard.keep(url, true);
+    expect([await isRevoked(), guard.hasFailedOver]).toEqual([true, true]);
+  });
+
+  test("that lacks an unrecorded change does not let it be confirmed", async () => {
+    const { guard, url, store, lose, failOver, isRevoked } = await replicated("external");
+    await lose();
+    await store.clients.revoke("shop", new Date());
+    await failOver();
+    await expect(guard.record(url)).rejects.toThrow("may lack the last change");
+    expect(await isRevoked()).toBe(false);
   });
 
   test("that lacks nothing keeps what no host has recorded yet", async () => {

@@ -50,6 +50,8 @@ export class DatabaseGuard {
   /** Null until the first check. */
   #problem: string | undefined | null = null;
   #essentialsAtMs = Number.NEGATIVE_INFINITY;
+  #recoveries = 0;
+  #hasFailedOver = false;
   #verifying: Promise<void> | undefined;
 
   constructor(owner: DatabaseOwner, log: Pick<Logger, "info" | "warn" | "error">, kind: DatabaseKind) {
@@ -61,6 +63,11 @@ export class DatabaseGuard {
   /** Why the database was refused when it last answered, and what to do. */
   get refusal(): string | undefined {
     return this.#problem ? `${this.#problem}; ${DATABASE_REMEDY}` : undefined;
+  }
+
+  /** This manager has found a failover that no manager had reported, so that is what stopped its predecessor. */
+  get hasFailedOver(): boolean {
+    return this.#hasFailedOver;
   }
 
   get canFailOver(): boolean {
@@ -91,7 +98,9 @@ export class DatabaseGuard {
   /** Resolves when this host has recorded the changes so far, so that no failover undoes them. */
   async record(url: string): Promise<void> {
     if (!this.#recovery) return;
+    const recoveries = this.#recoveries;
     await this.#serially(() => this.#keep(url, "compare"));
+    if (this.#recoveries !== recoveries) throw new NotPrimary("it has failed over, and may lack the last change");
     if (this.refusal !== undefined) throw new NotPrimary(this.refusal);
   }
 
@@ -141,6 +150,7 @@ export class DatabaseGuard {
         throw new NotPrimary("it was replaced while it was being stamped");
       if (revision !== record?.stamp?.revision) this.#record({ ...found, revision }, record, rows, true);
     }
+    if (found.failovers?.length) this.#hasFailedOver = true;
     return found.failovers ?? [];
   }
 
@@ -160,6 +170,7 @@ export class DatabaseGuard {
       if (promotion !== undefined) {
         onFailover?.();
         await this.#recovery.recover({ url, store, record, found, promotion });
+        this.#recoveries++;
         return this.#check(url, undefined);
       }
     }

@@ -1,5 +1,5 @@
 /** Tells a promoted standby, which may lack the last changes, from other older copies of a database (ADR 0054). */
-import type { FoundStamp } from "@redoubt/database/examine";
+import { type FoundStamp, isLaterTimeline } from "@redoubt/database/examine";
 
 /**
  * How long before a host last saw the former primary the oldest change may be that a promoted standby lacks.
@@ -20,12 +20,6 @@ export interface KnownPrimary {
 export interface Promotion {
   /** The times of the first and the last recorded change that the database lacks; undefined if it lacks none. */
   readonly lost: { readonly from: number; readonly to: number } | undefined;
-}
-
-function isLaterTimeline(timeline: string | undefined, earlier: string | null | undefined): boolean {
-  const [system, number = ""] = timeline?.split(":") ?? [];
-  const [earlierSystem, earlierNumber = ""] = earlier?.split(":") ?? [];
-  return system === earlierSystem && Number.parseInt(number, 16) > Number.parseInt(earlierNumber, 16);
 }
 
 /** Undefined unless the database is a promoted standby that no manager has recovered yet, and lacks little enough. */

@@ -55,6 +55,8 @@ export class MasterMetadata {
   #weight = 0;
   #busy = false;
   #closed = false;
+  /** A read-only database answers reads between the writes that it refuses. */
+  #isFailing = false;
   #hurry = new AbortController();
   /** The flushes in progress, and the slot that each waits for. */
   readonly #flushes = new Map<() => void, number>();
@@ -80,9 +82,9 @@ export class MasterMetadata {
     return this.#queue.length > SLOTS_PER_BATCH_MAX || this.appliedSlot < this.#parts.rowsAfter();
   }
 
-  /** False from a failure or restart of the database until it has answered again. */
+  /** False from a failure or restart of the database until the work that failed has succeeded. */
   get isConnected(): boolean {
-    return this.#appliedSlot !== undefined;
+    return this.#appliedSlot !== undefined && !this.#isFailing;
   }
 
   get appliedSlot(): number {
@@ -155,8 +157,10 @@ export class MasterMetadata {
         if (!store) throw new Error("Postgres is not available yet");
         await this.#begin(store);
         isMore = await this.#step(store);
+        this.#isFailing = false;
       } catch (error) {
         if (this.#closed) break;
+        this.#isFailing = true;
         // Query the applied slot again when the database returns: it may have been restored from a backup.
         this.#appliedSlot = undefined;
         this.#parts.onApplied(undefined);

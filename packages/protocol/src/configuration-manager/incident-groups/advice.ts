@@ -77,7 +77,7 @@ export const ADVICE: Readonly<Record<string, Advice>> = {
   },
   "database-failover": {
     did: "The cluster uses the new primary.",
-    asks: "Find out why the former primary failed, and add a new standby.",
+    asks: "Unless this was a planned switchover, find out why the former primary failed. Make sure that there is a standby.",
     path: "/nodes#resources",
   },
   "database-refused": {

@@ -15,6 +15,7 @@ export function databaseFailoverIncident(database: "manager" | "auth", failover:
       : `It lacked the changes from ${timeOf(lost.from)} to ${timeOf(lost.to)}, which were restored from a host's record.`,
     !isComplete && "That was not the active manager's record, so check the last changes before the failover.",
     lostAuditEntries && "The audit entries of that time are lost.",
+    database === "manager" && "The manager has restarted to use it.",
     database === "auth" && "All console sessions were ended.",
     database === "manager" && lost !== null && "Events, incidents and quarantine reviews of that time are lost.",
   ]
@@ -24,7 +25,7 @@ export function databaseFailoverIncident(database: "manager" | "auth", failover:
     key: `database-failover:${database}:${timeline}`,
     kind: "database-failover",
     subject: database,
-    severity: lost === null && isComplete ? "notice" : "warning",
+    severity: "warning",
     title: `${database === "manager" ? "The manager's" : "The login"} database has failed over`,
     detail,
     text: detail,

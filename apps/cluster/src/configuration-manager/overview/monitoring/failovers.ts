@@ -30,12 +30,12 @@ export class Failovers {
     this.#run = run;
   }
 
-  /** A manager clears its name on a graceful shutdown, so a remaining name belongs to one that failed. */
-  managerStarted(self: ServerName, nowMs: number): void {
+  /** A manager clears its name on a graceful shutdown, so a remaining name belongs to one that failed or lost its database. */
+  managerStarted(self: ServerName, nowMs: number, hasDatabaseFailedOver: boolean): void {
     const former = this.#run.manager;
     this.#run.manager = self;
     this.#parts.memory.changed();
-    if (former !== undefined) this.#report(former, self, nowMs);
+    if (former !== undefined && !hasDatabaseFailedOver) this.#report(former, self, nowMs);
   }
 
   managerStopping(): void {

@@ -87,7 +87,7 @@ export class Monitoring {
 
   /** To be called once the database is open. */
   async open(): Promise<void> {
-    await this.service.open(performance.now());
+    await this.service.open(performance.now(), this.#parts.guards.manager.hasFailedOver);
     this.#isOpen = true;
     this.#lostEventsDueMs = performance.now() + LOST_EVENTS_AFTER_MS;
     this.#findingIncidents.resume(performance.now()).catch(() => undefined);

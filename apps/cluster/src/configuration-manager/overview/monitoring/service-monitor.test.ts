@@ -28,6 +28,7 @@ class Cluster {
   primary = "traffic-regulator-1";
   toleratedMeanwhile = Number.POSITIVE_INFINITY;
   isPlanned = false;
+  hasDatabaseFailedOver = false;
   isShuttingDown = false;
   second = 0;
   monitor!: ServiceMonitor;
@@ -73,7 +74,7 @@ class Cluster {
       isPlanned: () => this.isPlanned,
       isShuttingDown: () => this.isShuttingDown,
     });
-    await this.monitor.open(this.second * 1000);
+    await this.monitor.open(this.second * 1000, this.hasDatabaseFailedOver);
     return this;
   }
 
@@ -254,6 +255,11 @@ describe("a failover", () => {
     expect(cluster.log).toEqual([expected]);
     cluster.run(40).monitor.close();
     expect((await cluster.startManager()).run(40).log.slice(2)).toEqual([]);
+  });
+
+  test("of the manager's database is not reported as a failure of the manager", async () => {
+    const cluster = Object.assign(await healthy(), { hasDatabaseFailedOver: true });
+    expect((await cluster.startManager()).log).toEqual([]);
   });
 });
 

@@ -57,9 +57,9 @@ export class ServiceMonitor {
   }
 
   /** Takes over the incidents that an earlier manager left open. */
-  async open(nowMs: number): Promise<void> {
+  async open(nowMs: number, hasDatabaseFailedOver = false): Promise<void> {
     const { incidents, self } = this.#parts;
-    this.#failovers.managerStarted(self, nowMs);
+    this.#failovers.managerStarted(self, nowMs, hasDatabaseFailedOver);
     if ((await incidents.openOfKind(OUTAGE)).length > 0) this.#outage.resume();
     for (const { subject } of await incidents.openOfKind(CRASH_LOOP)) this.#loops.resume(subject, nowMs);
     for (const { subject } of await incidents.openOfKind(FAILOVER)) this.#failovers.resume(subject, nowMs);

@@ -1,5 +1,5 @@
 /** Connects to each of the cluster's databases regularly, and reports those that refuse, hang or accept no writes. */
-import { connectClient } from "@redoubt/database";
+import { probePrimary } from "@redoubt/database";
 import { messageOf } from "../../../archive/file-errors.ts";
 import { withTimeout } from "../../../runtime/async/promises.ts";
 import type { Finding, ResourceCheck } from "../health/finding.ts";
@@ -21,9 +21,10 @@ export type DatabaseState = "up" | "recovering" | "down";
 export interface WatchedDatabase {
   /** `manager`, `auth`, `master-1` and so on. */
   readonly name: string;
-  /** Undefined until the database has been created. */
-  readonly url: () => string | undefined;
-  /** Replaces the connection, for a database on another host. */
+  /** Returns undefined until the database has been created. Absent for a database on another host. */
+  readonly url?: () => string | undefined;
+  readonly isStamped?: boolean;
+  /** What its master reports about its own work on it. */
   readonly reported?: () => string | null;
   /** Its server has just started, so a database that has not answered yet is no failure. */
   readonly mayBeStarting: boolean;
@@ -73,26 +74,18 @@ export const refusalFinding = (name: string, refusal: string): Finding => ({
   detail: refusal,
 });
 
-/** A new connection each time: open ones outlive a hung server, a changed password and a connection limit. */
-async function query(url: string | undefined): Promise<string | null> {
-  if (url === undefined) return "its folder is missing or incomplete";
-  const client = await connectClient(url);
-  // Closing a client aborts a query that hangs.
-  const timer = setTimeout(() => void client.end().catch(() => undefined), TIMEOUT_MS);
-  try {
-    const { rows } = await client.query<{ transaction_read_only: string }>("SHOW transaction_read_only");
-    return rows[0]?.transaction_read_only === "on" ? "it is read-only" : null;
-  } finally {
-    clearTimeout(timer);
-    void client.end().catch(() => undefined);
-  }
-}
-
-/** What is wrong with the database; null if nothing is. */
-export async function probeDatabase(url: () => string | undefined): Promise<string | null> {
-  const answer = (async () => query(url()))().catch(
-    (error: unknown) => messageOf(error).slice(0, 200) || "no connection",
-  );
+/**
+ * What is wrong with the database; null if nothing is. A new connection each time: open ones outlive a changed password and a
+ * connection limit.
+ */
+export async function probeDatabase(url: () => string | undefined, isStamped = false): Promise<string | null> {
+  const probe = async (): Promise<string | null> => {
+    const address = url();
+    if (address === undefined) return "its folder is missing or incomplete";
+    await probePrimary(address, { timeoutMs: TIMEOUT_MS, isStamped });
+    return null;
+  };
+  const answer = probe().catch((error: unknown) => messageOf(error).slice(0, 200) || "no connection");
   return withTimeout(answer, TIMEOUT_MS, NO_ANSWER);
 }
 
@@ -141,7 +134,7 @@ export class Databases implements ResourceCheck {
   }
 
   async #check(database: WatchedDatabase, nowMs: number): Promise<void> {
-    const { name, url, reported, mayBeStarting, writeProblem } = database;
+    const { name, url, isStamped, reported, mayBeStarting, writeProblem } = database;
     const probed = this.#probed.get(name) ?? {
       nextAtMs: 0,
       hasAnswered: false,
@@ -155,9 +148,9 @@ export class Databases implements ResourceCheck {
     if (nowMs < probed.nextAtMs) return;
     probed.nextAtMs = Number.POSITIVE_INFINITY;
     const startedAt = performance.now();
-    const problem = reported ? reported() : await this.#probe(url);
+    const problem = (url && (await this.#probe(url, isStamped))) ?? reported?.() ?? null;
     const endMs = nowMs + performance.now() - startedAt;
-    const isWatched = probed.steadyAtMs !== undefined && !reported;
+    const isWatched = probed.steadyAtMs !== undefined && url !== undefined;
     if (isWatched && (problem !== null || endMs - nowMs > PROMPT_MS)) probed.steadyAtMs = endMs + STEADY_MS;
     probed.nextAtMs = problem === null && !isWatched ? nowMs + CHECK_MS : nowMs + RETRY_MS;
     if (problem === null) {

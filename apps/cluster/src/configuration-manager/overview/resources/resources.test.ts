@@ -10,6 +10,7 @@ import { Certificates, stateOf } from "./certificates.ts";
 import { Databases, probeDatabase } from "./databases.ts";
 import { type Finding, withFindings } from "../health/finding.ts";
 import { FindingIncidents } from "./finding-incidents.ts";
+import { reportedProblem } from "./reported-database.ts";
 
 const DAY_MS = 86_400_000;
 const SERVING = { state: "ok", problems: [] } satisfies Parameters<typeof withFindings>[0];
@@ -86,6 +87,14 @@ describe("databases", () => {
     expect(await downAt((second) => second >= 1, true)).toBe(16);
     expect(await downAt((second) => second >= 7 && second < 14)).toBeUndefined();
     expect(await downAt((second) => second < 40, true)).toBeUndefined();
+  });
+
+  test("one that answers the probe is down while its master cannot work on it", async () => {
+    const reported = () => reportedProblem(undefined, { databaseUp: 1, databaseAnswers: 0 });
+    const list = () => [{ name: "master-1", url: () => "", reported, mayBeStarting: false }];
+    const databases = new Databases(list, async () => null);
+    for (let second = 0; second < 10; second++) await databases.poll(second * 1_000);
+    expect(databases.status).toEqual([{ name: "master-1", problem: "its master's queries keep failing" }]);
   });
 
   test("one that answers only now and then has not recovered until it has answered for a minute", async () => {

@@ -13,6 +13,7 @@ import type { Detectors } from "../../incidents/detectors/detectors.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { ServerView } from "../../membership/views.ts";
 import type { Degrees } from "../../replication/degrees/degrees.ts";
+import type { DatabaseGuard } from "../../storage/database-guard.ts";
 import type { Finding, ResourceCheck } from "../health/finding.ts";
 import { Certificates } from "./certificates.ts";
 import { Databases, type WatchedDatabase } from "./databases.ts";
@@ -27,7 +28,7 @@ const CLUSTER_START_MS = 240_000;
 const MASTER_START_MS = 20_000;
 
 export interface ResourceParts extends BaseParts<"server" | "cluster" | "database" | "registry"> {
-  readonly guards: Readonly<Record<"manager" | "auth", { readonly refusal: string | undefined }>>;
+  readonly guards: Readonly<Record<"manager" | "auth", Pick<DatabaseGuard, "refusal" | "hasFailedOver">>>;
   readonly nodes: NodeRecords;
   readonly degrees: Degrees;
   readonly consoleAddress: Pick<ConsoleAddress, "url">;
@@ -46,7 +47,7 @@ export class Resources {
   readonly #external: readonly string[];
   readonly #parts: ResourceParts;
   readonly #running = new Set<ResourceCheck>();
-  /** Of masters on other hosts, at the previous check. */
+  /** Of the masters, at the previous check. */
   readonly #counters = new WeakMap<ServerView, Readonly<Record<string, number>>>();
 
   constructor(parts: ResourceParts) {
@@ -116,13 +117,13 @@ export class Resources {
       if (each.schema !== "master") {
         const writeProblem = name === "manager" ? database.persistentFailure : undefined;
         const mayBeStarting = isStarting && !this.#external.includes(name);
-        return [{ name, url, mayBeStarting, writeProblem, refusal: guards[each.schema].refusal }];
+        return [{ name, url, isStamped: true, mayBeStarting, writeProblem, refusal: guards[each.schema].refusal }];
       }
       const master = registry.server(`state-${name}`);
       if (master?.state !== "up" && master?.state !== "suspect") return [];
       const mayBeStarting = isStarting || degrees.isChanging || now - master.since < MASTER_START_MS;
       const reported = (): string | null => this.#reportedProblem(master);
-      return [{ name, url, mayBeStarting, ...(!nodes.isHere(master.node) && { reported }) }];
+      return [{ name, mayBeStarting, reported, ...(nodes.isHere(master.node) && { url }) }];
     });
   }
 
@@ -130,7 +131,8 @@ export class Resources {
     const { counters = {} } = master.health ?? {};
     const before = this.#counters.get(master);
     this.#counters.set(master, counters);
-    return reportedProblem(before, counters);
+    // A hung database on this host fails the probe, which cannot mistake a master that waits for its peers' rows for one.
+    return reportedProblem(this.#parts.nodes.isHere(master.node) ? undefined : before, counters);
   }
 }
 

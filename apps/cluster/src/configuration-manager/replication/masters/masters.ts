@@ -121,7 +121,7 @@ function toMaster(view: HealthView): MasterStatus {
     decidedThrough: decided,
     appliedSlot,
     lag: appliedSlot === null || decided === null ? null : Math.max(0, decided - appliedSlot),
-    databaseUp: databaseUp === null ? null : databaseUp === 1,
+    databaseUp: databaseUp === null ? null : databaseUp === 1 && counterOf(view, "databaseAnswers") !== 0,
     snapshot: totalBytes ? { doneBytes: counterOf(view, "snapshotDoneBytes") ?? 0, totalBytes } : null,
     holdsHistory: holdsHistory(view),
     ...(view.progress?.task === "database" && { filling: view.progress }),
