@@ -10,7 +10,5 @@ export { recordCodec } from "./runtime/record-codec.ts";
 export { findVersions, objectHeads, objectHistory, requestHistory } from "./state-master/database/metadata-explorer.ts";
 export { MetadataRetention } from "./state-master/database/metadata-retention.ts";
 export { packSlot } from "./state-master/database/slot-payload.ts";
-export { CLIENT_API_LIMITS } from "./traffic-regulator/http/client-api.ts";
-export { HttpServer } from "./traffic-regulator/http/http-server.ts";
 export { createExecutionPool, type ExecutionPool } from "./workers/index.ts";
 export { processCpuMs } from "./workers/process-cpu.ts";

@@ -5,8 +5,8 @@
 import { parseIpAddress } from "./ip-address.ts";
 
 export interface ForwardingHeaders {
-  readonly forwardedFor: string | undefined;
-  readonly forwarded: string | undefined;
+  readonly forwardedFor?: string | undefined;
+  readonly forwarded?: string | undefined;
 }
 
 export type ForwardedClient =

@@ -26,6 +26,16 @@ export interface HttpProblem {
   readonly got?: string;
 }
 
+export const malformed = (field: string, expected: string, got: string): HttpProblem => ({
+  name: "malformed-request",
+  field,
+  expected,
+  got,
+});
+
+/** Quotes the beginning of what a client sent. */
+export const shown = (text: string): string => JSON.stringify(text.slice(0, 60));
+
 export type Answer = Pick<RespondEffect, "status" | "headers" | "bodyText">;
 
 /** The problem document states that the request was not admitted. */

@@ -1,108 +1,71 @@
 /** The header fields that the client API reads, and which of them may be repeated. Pure. */
+import type { HttpProblem } from "./http-problems.ts";
 
-/** Raw field values, trimmed. All properties are initialised, so that every request has the same shape. */
-export class RequestFields {
-  host: string | undefined = undefined;
-  connection: string | undefined = undefined;
-  contentLength: string | undefined = undefined;
-  transferEncoding: string | undefined = undefined;
-  expect: string | undefined = undefined;
-  contentType: string | undefined = undefined;
-  contentEncoding: string | undefined = undefined;
-  authorization: string | undefined = undefined;
-  idempotencyKey: string | undefined = undefined;
-  forwardedFor: string | undefined = undefined;
-  forwarded: string | undefined = undefined;
-  origin: string | undefined = undefined;
-  corsMethod: string | undefined = undefined;
-  corsHeaders: string | undefined = undefined;
-  methodOverride: string | undefined = undefined;
-  ifMatch: string | undefined = undefined;
-  ifNoneMatch: string | undefined = undefined;
-  ifUnmodifiedSince: string | undefined = undefined;
-  contentRange: string | undefined = undefined;
-  webhookId: string | undefined = undefined;
-  webhookTimestamp: string | undefined = undefined;
-  webhookSignature: string | undefined = undefined;
-  svixId: string | undefined = undefined;
-  svixTimestamp: string | undefined = undefined;
-  svixSignature: string | undefined = undefined;
-  githubDelivery: string | undefined = undefined;
-  stripeSignature: string | undefined = undefined;
-  hubSignature: string | undefined = undefined;
-  traceparent: string | undefined = undefined;
-}
+const NAMES = {
+  host: "Host",
+  contentLength: "Content-Length",
+  transferEncoding: "Transfer-Encoding",
+  expect: "Expect",
+  contentType: "Content-Type",
+  contentEncoding: "Content-Encoding",
+  authorization: "Authorization",
+  idempotencyKey: "Idempotency-Key",
+  forwardedFor: "X-Forwarded-For",
+  forwarded: "Forwarded",
+  origin: "Origin",
+  corsMethod: "Access-Control-Request-Method",
+  corsHeaders: "Access-Control-Request-Headers",
+  methodOverride: "X-HTTP-Method-Override",
+  ifMatch: "If-Match",
+  ifNoneMatch: "If-None-Match",
+  ifUnmodifiedSince: "If-Unmodified-Since",
+  contentRange: "Content-Range",
+  webhookId: "Webhook-Id",
+  webhookTimestamp: "Webhook-Timestamp",
+  webhookSignature: "Webhook-Signature",
+  svixId: "Svix-Id",
+  svixTimestamp: "Svix-Timestamp",
+  svixSignature: "Svix-Signature",
+  githubDelivery: "X-GitHub-Delivery",
+  stripeSignature: "Stripe-Signature",
+  hubSignature: "X-Hub-Signature-256",
+  traceparent: "Traceparent",
+} as const;
 
-export interface KnownField {
-  readonly key: keyof RequestFields;
-  /** The canonical spelling, for error messages. */
-  readonly name: string;
-  /** Repeated lines form one list (RFC 9110 §5.3). Repeating any other field would make the request ambiguous. */
-  readonly isList: boolean;
-}
+type Key = keyof typeof NAMES;
 
-const KNOWN: readonly KnownField[] = [
-  { key: "host", name: "Host", isList: false },
-  { key: "connection", name: "Connection", isList: true },
-  { key: "contentLength", name: "Content-Length", isList: false },
-  { key: "transferEncoding", name: "Transfer-Encoding", isList: true },
-  { key: "expect", name: "Expect", isList: true },
-  { key: "contentType", name: "Content-Type", isList: false },
-  { key: "contentEncoding", name: "Content-Encoding", isList: true },
-  { key: "authorization", name: "Authorization", isList: false },
-  { key: "idempotencyKey", name: "Idempotency-Key", isList: false },
-  { key: "forwardedFor", name: "X-Forwarded-For", isList: true },
-  { key: "forwarded", name: "Forwarded", isList: true },
-  // Two origins are joined, and then match no allowed one.
-  { key: "origin", name: "Origin", isList: true },
-  { key: "corsMethod", name: "Access-Control-Request-Method", isList: true },
-  { key: "corsHeaders", name: "Access-Control-Request-Headers", isList: true },
-  { key: "methodOverride", name: "X-HTTP-Method-Override", isList: true },
-  { key: "methodOverride", name: "X-HTTP-Method", isList: true },
-  { key: "methodOverride", name: "X-Method-Override", isList: true },
-  { key: "ifMatch", name: "If-Match", isList: true },
-  { key: "ifNoneMatch", name: "If-None-Match", isList: true },
-  { key: "ifUnmodifiedSince", name: "If-Unmodified-Since", isList: true },
-  { key: "contentRange", name: "Content-Range", isList: true },
-  // Only verified routes read these, and there a repeated one verifies nothing that a single one would not.
-  { key: "webhookId", name: "Webhook-Id", isList: true },
-  { key: "webhookTimestamp", name: "Webhook-Timestamp", isList: true },
-  { key: "webhookSignature", name: "Webhook-Signature", isList: true },
-  { key: "svixId", name: "Svix-Id", isList: true },
-  { key: "svixTimestamp", name: "Svix-Timestamp", isList: true },
-  { key: "svixSignature", name: "Svix-Signature", isList: true },
-  { key: "githubDelivery", name: "X-GitHub-Delivery", isList: true },
-  { key: "stripeSignature", name: "Stripe-Signature", isList: true },
-  { key: "hubSignature", name: "X-Hub-Signature-256", isList: true },
-  // A repeated one is invalid, and must be ignored instead of refused (W3C Trace Context).
-  { key: "traceparent", name: "Traceparent", isList: true },
-];
+/** Raw field values, trimmed. */
+export type RequestFields = { [Each in Key]?: string | undefined };
 
-const BY_LENGTH: readonly (readonly KnownField[])[] = Array.from({ length: 32 }, (_, length) =>
-  KNOWN.filter(({ name }) => name.length === length),
-);
+const KEYS: ReadonlyMap<string, Key> = new Map([
+  ...(Object.keys(NAMES) as Key[]).map((key) => [NAMES[key].toLowerCase(), key] as const),
+  ["x-http-method", "methodOverride"],
+  ["x-method-override", "methodOverride"],
+]);
 
-/** Finds the known field whose name is at `start` … `end`, ignoring case. The bytes must be a token. */
-export function recogniseField(bytes: Uint8Array, start: number, end: number): KnownField | undefined {
-  const length = end - start;
-  if (length >= BY_LENGTH.length) return undefined;
-  for (const field of BY_LENGTH[length] as readonly KnownField[]) {
-    let at = 0;
-    // Among token characters, setting this bit only folds the case of letters, for the names used here.
-    while (at < length && ((bytes[start + at] as number) | 0x20) === (field.name.charCodeAt(at) | 0x20)) at++;
-    if (at === length) return field;
+/**
+ * Repeating one of these makes a request ambiguous, and `node:http` would silently use the first. The lines of any other field
+ * form one list (RFC 9110 §5.3). Two origins then match no allowed one, and two trace parents are ignored as invalid.
+ */
+const SINGLE: ReadonlySet<Key> = new Set(["host", "contentType", "authorization", "idempotencyKey"]);
+
+/** @param raw names and values in turn, as in `rawHeaders` */
+export function readFields(raw: readonly string[]): RequestFields | HttpProblem {
+  const fields: RequestFields = {};
+  for (let at = 0; at < raw.length; at += 2) {
+    const key = KEYS.get((raw[at] as string).toLowerCase());
+    if (key === undefined) continue;
+    const before = fields[key];
+    if (before !== undefined && SINGLE.has(key))
+      return { name: "malformed-request", field: NAMES[key], expected: "one", got: "two" };
+    fields[key] = before === undefined ? raw[at + 1] : `${before}, ${raw[at + 1]}`;
   }
-  return undefined;
+  return fields;
 }
 
-const TOKEN = /^[!#$%&'*+.^_`|~0-9A-Za-z-]$/;
-const IS_TOKEN: Uint8Array = Uint8Array.from({ length: 256 }, (_, code) =>
-  TOKEN.test(String.fromCharCode(code)) ? 1 : 0,
-);
-
-/** The index of the first non-token byte at or after `start` (RFC 9110 §5.6.2). */
-export function endOfToken(bytes: Uint8Array, start: number, end: number): number {
-  let at = start;
-  while (at < end && IS_TOKEN[bytes[at] as number] === 1) at++;
-  return at;
+/** Trailers are not used, so a field that would change a request's meaning must not be ignored there. */
+export function trailerProblem(raw: readonly string[]): HttpProblem | undefined {
+  const keys = raw.map((name, at) => (at % 2 === 0 ? KEYS.get(name.toLowerCase()) : undefined));
+  const key = keys.find((each) => each !== undefined && each !== "traceparent");
+  return key && { name: "malformed-request", field: NAMES[key], expected: "in the header", got: "a trailer" };
 }

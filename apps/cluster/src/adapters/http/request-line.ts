@@ -1,5 +1,8 @@
-/** The first line of a request (RFC 9112 §3). Pure. */
-import type { HttpProblem } from "./http-problems.ts";
+/**
+ * The first line of a request (RFC 9112 §3). `node:http` accepts repeated blanks and fragments in it, and cannot go on after an
+ * unknown method or HTTP/1.2, so it is checked here first. Pure.
+ */
+import { type HttpProblem, malformed, shown } from "./http-problems.ts";
 
 export interface RequestLine {
   readonly method: string;
@@ -8,29 +11,22 @@ export interface RequestLine {
   readonly isHttp10: boolean;
 }
 
-const LINE = /^([!#$%&'*+.^_`|~0-9A-Za-z-]+) ([^ \t]+) HTTP\/(\d)\.(\d)$/;
+const LINE = /^([!#$%&'*+.^_`|~0-9A-Za-z-]+) ([^ \t]+) HTTP\/(\d)\.(\d)\r$/;
 const VISIBLE = /^[\x21-\x7e]+$/;
 /** The absolute form, used with proxies. Its host is ignored (RFC 9112 §3.2.2). */
 const ABSOLUTE = /^https?:\/\/[^/?#]+/i;
-const SHOWN_MAX = 60;
 
-const shown = (text: string): string => JSON.stringify(text.slice(0, SHOWN_MAX));
-
+/** @param text without its line feed */
 export function readRequestLine(text: string): RequestLine | HttpProblem {
+  const field = "request line";
   const match = LINE.exec(text);
-  if (!match)
-    return { name: "malformed-request", field: "request line", expected: "<method> <path> HTTP/1.1", got: shown(text) };
+  if (!match) return malformed(field, "<method> <path> HTTP/1.1 and CR LF", shown(text.trimEnd()));
   const [, method, target, major, minor] = match as unknown as [string, string, string, string, string];
   if (major !== "1")
-    return {
-      name: "version-not-supported",
-      field: "request line",
-      expected: "HTTP/1.1",
-      got: `HTTP/${major}.${minor}`,
-    };
+    return { name: "version-not-supported", field, expected: "HTTP/1.1", got: `HTTP/${major}.${minor}` };
   const path = readTarget(method, target);
   return path === undefined
-    ? { name: "malformed-request", field: "request line", expected: "a path or an http URL", got: shown(target) }
+    ? malformed(field, "a path or an http URL", shown(target))
     : { method, target: path, isHttp10: minor === "0" };
 }
 

@@ -3,27 +3,31 @@ import type { CorsContract } from "@redoubt/application";
 import { type Answer, httpProblemResponse } from "../../adapters/http/http-problems.ts";
 import type { RequestFields } from "../../adapters/http/request-fields.ts";
 
+type Headers = Answer["headers"];
+
 const EXPOSED =
-  "access-control-expose-headers: Redoubt-Request-Id, Redoubt-Reference, Redoubt-Next, Idempotent-Replayed, Retry-After, Location, Allow, WWW-Authenticate\r\n";
-const VARY = "vary: Origin\r\n";
+  "Redoubt-Request-Id, Redoubt-Reference, Redoubt-Next, Idempotent-Replayed, Retry-After, Location, Allow, WWW-Authenticate";
+const VARY = { vary: "Origin" };
 /** The longest time that Chromium honours. */
 const PREFLIGHT_SECONDS = 7_200;
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 
 export class Cors {
-  /** Header lines by origin. */
-  readonly #allowed: ReadonlyMap<string, string>;
-  readonly #forAll: string | undefined;
+  readonly #allowed: ReadonlyMap<string, Headers>;
+  readonly #forAll: Headers | undefined;
 
   constructor({ origins, credentials }: CorsContract) {
-    const more = `${credentials ? "access-control-allow-credentials: true\r\n" : ""}${EXPOSED}`;
-    const linesFor = (origin: string): string => `access-control-allow-origin: ${origin}\r\n${more}`;
-    this.#forAll = origins.includes("*") ? linesFor("*") : undefined;
-    this.#allowed = new Map(origins.map((origin) => [origin, linesFor(origin) + VARY]));
+    const headersFor = (origin: string): Headers => ({
+      "access-control-allow-origin": origin,
+      ...(credentials && { "access-control-allow-credentials": "true" }),
+      "access-control-expose-headers": EXPOSED,
+    });
+    this.#forAll = origins.includes("*") ? headersFor("*") : undefined;
+    this.#allowed = new Map(origins.map((origin) => [origin, { ...headersFor(origin), ...VARY }]));
   }
 
-  /** Header lines for any answer to a request from this origin. */
-  headerLines(origin: string | undefined): string {
+  /** The headers of any answer to a request from this origin. */
+  headers(origin: string | undefined): Headers {
     return this.#forAll ?? this.#allowed.get(origin ?? "") ?? VARY;
   }
 

@@ -7,7 +7,7 @@ import { LIMITS } from "@redoubt/shared";
 import { type ClientCertificate, certificateUrl } from "../../adapters/certificates/certificate-files.ts";
 import { type Answer, httpProblemResponse } from "../../adapters/http/http-problems.ts";
 import { METHODS } from "../../adapters/http/request-line.ts";
-import type { HttpRequest } from "../../adapters/http/request-parser.ts";
+import type { HttpRequest } from "../../adapters/http/message-stream.ts";
 import { type OwnRoute, RouteTable } from "../../applications/routes/route-table.ts";
 import { type Backlog, Backlogs } from "./backlogs.ts";
 import { clientAddress, TrustedProxies } from "./client-address.ts";
@@ -209,8 +209,8 @@ class Exchanges {
     return this.#trustedProxies.has(address);
   }
 
-  corsLines(origin: string | undefined): string {
-    return this.#configuration.ownRoutes?.cors?.headerLines(origin) ?? "";
+  corsHeaders(origin: string | undefined): Answer["headers"] | undefined {
+    return this.#configuration.ownRoutes?.cors?.headers(origin);
   }
 
   bodyBytesMaxOf({ method, target }: HttpRequest["line"]): number | undefined {

@@ -8,17 +8,16 @@
 import type { Socket } from "node:net";
 import { problemResponse } from "@redoubt/protocol";
 import { type Answer, type HttpProblem, httpProblemResponse } from "../../adapters/http/http-problems.ts";
-import type { RequestLine } from "../../adapters/http/request-line.ts";
 import {
   type HttpRequest,
-  type ParserLimits,
-  RequestParser,
-  type RouteLimits,
-} from "../../adapters/http/request-parser.ts";
+  type MessageLimits,
+  type MessagePorts,
+  MessageStream,
+} from "../../adapters/http/message-stream.ts";
+import type { RequestLine } from "../../adapters/http/request-line.ts";
 import { peerAddress } from "./client-address.ts";
-import { CONTINUE_TEXT, responseText } from "./response-text.ts";
 
-export interface ConnectionLimits extends ParserLimits {
+export interface ConnectionLimits extends MessageLimits {
   /** Time for the header, from its first byte. */
   readonly headersTimeoutMs: number;
   /** The timeout for receiving a complete request, counted from its first byte (against slowloris). */
@@ -35,7 +34,7 @@ export interface ConnectionLimits extends ParserLimits {
 }
 
 /** What a connection needs from the server around it. */
-export interface ConnectionPorts extends RouteLimits {
+export interface ConnectionPorts extends MessagePorts {
   readonly limits: ConnectionLimits;
   /** Milliseconds. It runs up to one timeout check ahead, so that no timeout expires early. */
   readonly nowMs: number;
@@ -44,16 +43,14 @@ export interface ConnectionPorts extends RouteLimits {
   heldBytes: number;
   /** A complete request. Respond with {@link Connection.answer}, immediately or later. */
   onRequest(request: HttpRequest, connection: Connection): void;
-  /** CORS header lines for an answer to this origin; empty without CORS. */
-  corsLines(origin: string | undefined): string;
+  /** The CORS headers of an answer to this origin. */
+  corsHeaders?(origin: string | undefined): Answer["headers"] | undefined;
   /** The connection has closed, possibly before its response was sent. */
   onClosed(connection: Connection): void;
 }
 
 /** How many bytes of pipelined requests are read while one is in progress. */
 const READ_AHEAD_BYTES_MAX = 64 * 1024;
-/** The responses of one event loop turn are written together, up to this length. */
-const TOGETHER_LENGTH_MAX = 64 * 1024;
 /** Grace period beyond the announced idle timeout: a request may be in transit. */
 const KEPT_LONGER_MS = 5_000;
 /** How long to wait for unrecognised bytes to turn into a request. */
@@ -62,6 +59,7 @@ const DOUBT_MS = 1_000;
 const GONE_CHECK_MS = 2_000;
 /** The first probe triggers the reset, and the second detects it. */
 const GONE_CHECKS = 2;
+const CONTINUE_TEXT = "HTTP/1.1 100 Continue\r\n\r\n";
 
 const TOO_MUCH = problemResponse("overloaded", {
   detail: "Too many uploads are in progress. The request was not executed.",
@@ -75,17 +73,12 @@ export class Connection {
   exchange: string | undefined = undefined;
   readonly #socket: Socket;
   readonly #ports: ConnectionPorts;
-  readonly #parser: RequestParser;
-  readonly #keptSeconds: number;
+  readonly #messages: MessageStream;
   /** The request line of the request in progress; its body is not kept. */
   #line: RequestLine | undefined;
   #keepsAlive = false;
-  #isAdvancing = false;
-  /** Output that has not been written yet. */
-  #text = "";
   /** The socket's write buffer is full. */
   #isBackpressured = false;
-  #isPaused = false;
   /** The client has closed its sending side. */
   #hasEnded = false;
   #goneChecks = 0;
@@ -101,8 +94,7 @@ export class Connection {
     this.address = address;
     this.#socket = socket;
     this.#ports = ports;
-    this.#parser = new RequestParser(ports.limits, ports);
-    this.#keptSeconds = Math.floor(ports.limits.keepAliveMs / 1_000);
+    this.#messages = new MessageStream(ports);
     this.#since = ports.nowMs;
     this.#heardAt = ports.nowMs;
     socket.on("data", (bytes: Buffer) => this.#receive(bytes));
@@ -115,34 +107,38 @@ export class Connection {
     // "close" follows every error.
     socket.on("error", () => undefined);
     socket.on("close", () => {
-      this.#count(0);
+      this.#isOver = true;
+      this.#messages.stop();
+      this.#count();
       ports.onClosed(this);
     });
   }
 
   /** Responds to the request in progress. */
   answer(answer: Answer): void {
-    const line = this.#line;
-    if (!line) throw new Error("a connection has nothing to answer");
+    if (!this.#line) throw new Error("a connection has nothing to answer");
     this.#line = undefined;
     this.#since = this.#ports.nowMs;
-    const isKept = this.#keepsAlive && !this.#ports.isClosing && !this.#isLast();
-    this.#respond(answer, isKept, line.method === "HEAD");
-    this.#advance();
+    if (!this.#keepsAlive || this.#ports.isClosing || this.#isOver) {
+      this.refuse(answer);
+      return;
+    }
+    const full = this.#withHeaders(answer);
+    full.headers.connection = "keep-alive";
+    full.headers["keep-alive"] = `timeout=${Math.floor(this.#ports.limits.keepAliveMs / 1_000)}`;
+    this.#isBackpressured = !this.#socket.write(this.#messages.respond(full, () => this.#advance()));
   }
 
-  /** Sends an error response and closes the connection. */
+  /** Sends the last response and closes the connection. */
   refuse(answer: Answer): void {
-    this.#respond(answer, false);
-    this.#advance();
+    this.#close(this.#messages.close(this.#withHeaders(answer)));
   }
 
   /** Shuts the connection down; a pending response is still sent. */
   shutDown(notTaken: Answer): void {
-    if (this.#line || this.#isOver) return;
-    if (this.#parser.isBetweenRequests) this.#isOver = true;
-    else this.#respond(notTaken, false);
-    this.#advance();
+    if (this.#line) return;
+    if (this.#messages.isBetweenRequests) this.#close();
+    else this.refuse(notTaken);
   }
 
   get isAnswering(): boolean {
@@ -153,31 +149,24 @@ export class Connection {
     this.#socket.destroy();
   }
 
-  /** True if the client has closed its sending side and no input remains. */
-  #isLast(): boolean {
-    return this.#hasEnded && this.#parser.isBetweenRequests;
-  }
-
   #receive(bytes: Buffer): void {
     if (this.#isOver) {
       this.#heardAt = this.#ports.nowMs;
       return;
     }
-    const isWaiting = this.#line !== undefined || this.#isBackpressured;
-    if (!isWaiting && this.#parser.isBetweenRequests) this.#since = this.#ports.nowMs;
-    this.#parser.push(bytes);
+    const isWaiting = this.#isWaiting;
+    if (!isWaiting && this.#messages.isBetweenRequests) this.#since = this.#ports.nowMs;
+    this.#messages.push(bytes);
     if (isWaiting) this.#count();
     else this.#advance();
     const isTooMuch = this.#heldBytes > 0 && this.#ports.heldBytes > this.#ports.limits.heldBytesMax;
     if (!isWaiting && isTooMuch && !this.#line) this.refuse(TOO_MUCH);
-    else if (isWaiting && (isTooMuch || this.#heldBytes > READ_AHEAD_BYTES_MAX)) {
-      this.#isPaused = true;
-      this.#socket.pause();
-    }
+    else if (isWaiting && (isTooMuch || this.#heldBytes > READ_AHEAD_BYTES_MAX)) this.#socket.pause();
   }
 
   /** Updates the total of bytes held by all connections. */
-  #count(heldBytes = this.#parser.heldBytes): void {
+  #count(): void {
+    const { heldBytes } = this.#messages;
     this.#ports.heldBytes += heldBytes - this.#heldBytes;
     this.#heldBytes = heldBytes;
   }
@@ -188,67 +177,57 @@ export class Connection {
     this.#advance();
   }
 
-  /** Processes requests until one awaits its response or input runs out, then writes the finished responses. */
+  /** The next request cannot be read until the last one's response has been sent. */
+  get #isWaiting(): boolean {
+    return this.#line !== undefined || this.#isBackpressured || this.#messages.isFinishing;
+  }
+
+  /** Reads on until a request awaits its response or the input runs out. */
   #advance(): void {
-    if (this.#isAdvancing) return;
-    this.#isAdvancing = true;
-    while (!this.#line && !this.#isOver && !this.#isBackpressured && this.#takeNext())
-      if (this.#text.length > TOGETHER_LENGTH_MAX) this.#write();
-    this.#isAdvancing = false;
-    this.#write();
-    if (this.#isPaused && (this.#isOver || (!this.#line && !this.#isBackpressured))) {
-      this.#isPaused = false;
-      this.#socket.resume();
-    }
+    while (!this.#isOver && !this.#isWaiting && this.#takeNext());
+    if (this.#socket.isPaused() && !this.#isWaiting) this.#socket.resume();
     this.#count();
   }
 
-  /** False if no event is available yet. */
+  /** False if more input is needed. */
   #takeNext(): boolean {
-    const event = this.#parser.next();
-    switch (event?.kind) {
-      case "request":
-        this.#line = event.request.line;
-        this.#keepsAlive = event.request.keepsAlive;
-        this.#ports.onRequest(event.request, this);
-        return true;
-      case "refusal":
-        this.#refuseProblem(event.problem);
-        return true;
-      case "expects-continue":
-        // A client that has started sending its body needs no 100 Continue.
-        if (this.#parser.heldBytes === 0) this.#text += CONTINUE_TEXT;
-        return true;
-      case undefined: {
-        if (!this.#hasEnded) return false;
-        const problem = this.#parser.end();
-        if (problem) this.#refuseProblem(problem);
-        this.#isOver = true;
-        return false;
-      }
+    const event = this.#messages.next() ?? (this.#hasEnded ? this.#messages.end() : undefined);
+    if (event === undefined) {
+      if (this.#hasEnded) this.#close();
+      return false;
     }
+    if (event === "expects-continue") {
+      // A client that has started sending its body needs no 100 Continue.
+      if (this.#messages.heldBytes === 0) this.#socket.write(CONTINUE_TEXT);
+    } else if ("name" in event) this.#refuseProblem(event);
+    else {
+      this.#line = event.line;
+      this.#keepsAlive = event.keepsAlive;
+      this.#ports.onRequest(event, this);
+    }
+    return true;
   }
 
   #refuseProblem(problem: HttpProblem): void {
-    this.#respond(httpProblemResponse(problem), false, this.#parser.method === "HEAD");
+    this.refuse(httpProblemResponse(problem));
   }
 
-  #respond(answer: Answer, isKept: boolean, isHead = false): void {
-    const corsLines = this.#ports.corsLines(this.#parser.origin);
-    this.#text += responseText(answer, { isHead, keptSeconds: isKept ? this.#keptSeconds : undefined, corsLines });
-    if (!isKept) this.#isOver = true;
+  #withHeaders({ status, headers: own, bodyText }: Answer): Answer & { readonly headers: Record<string, string> } {
+    const headers: Record<string, string> = Object.assign({}, this.#ports.corsHeaders?.(this.#messages.origin), own);
+    // RFC 9110 §8.6 forbids a length in a 204.
+    if (status !== 204) headers["content-length"] = String(Buffer.byteLength(bodyText));
+    headers["cache-control"] = "no-store";
+    headers["x-content-type-options"] = "nosniff";
+    return { status, headers, bodyText };
   }
 
-  #write(): void {
-    const text = this.#text;
-    this.#text = "";
-    if (this.#isOver) {
-      if (this.#socket.writableEnded) return;
-      this.#parser.stop();
-      this.#since = this.#ports.nowMs;
-      this.#heardAt = this.#since;
-      this.#socket.end(text, "utf8");
-    } else if (text !== "" && !this.#socket.write(text, "utf8")) this.#isBackpressured = true;
+  #close(lastText = ""): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#since = this.#heardAt = this.#ports.nowMs;
+    this.#messages.stop();
+    this.#count();
+    this.#socket.end(lastText).resume();
   }
 
   /** Enforces the timeouts; called periodically. */
@@ -261,7 +240,7 @@ export class Connection {
       if (elapsedMs > limits.answerTimeoutMs) this.destroy();
     } else if (this.#line) {
       if (this.#hasEnded && elapsedMs > GONE_CHECK_MS) this.#checkGone(this.#line);
-    } else if (this.#parser.isBetweenRequests) {
+    } else if (this.#messages.isBetweenRequests) {
       if (elapsedMs > limits.keepAliveMs + KEPT_LONGER_MS) this.#close();
     } else this.#checkPartialRequest(elapsedMs);
   }
@@ -276,14 +255,9 @@ export class Connection {
     this.#socket.write(CONTINUE_TEXT);
   }
 
-  #close(): void {
-    this.#isOver = true;
-    this.#advance();
-  }
-
   #checkPartialRequest(elapsedMs: number): void {
     const { headersTimeoutMs, requestTimeoutMs } = this.#ports.limits;
-    const { isInHead, isDoubtful, heldBytes } = this.#parser;
+    const { isInHead, isDoubtful, heldBytes } = this.#messages;
     if (isDoubtful && elapsedMs > DOUBT_MS)
       this.#refuseProblem({ name: "malformed-request", field: "request line", expected: "<method> <path> HTTP/1.1" });
     else if (isInHead && elapsedMs > headersTimeoutMs)
@@ -295,7 +269,6 @@ export class Connection {
     else if (elapsedMs > requestTimeoutMs) {
       const expected = `the complete request within ${requestTimeoutMs} ms`;
       this.#refuseProblem({ name: "request-timeout", field: "body", expected, got: `${heldBytes} bytes` });
-    } else return;
-    this.#advance();
+    }
   }
 }

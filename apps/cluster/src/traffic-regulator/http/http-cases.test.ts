@@ -137,6 +137,12 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       400,
       "Authorization",
     ),
+    broken(
+      "two credentials with 2 500 fields between them",
+      post("{}", `Authorization: Bearer a\r\n${"a:\r\n".repeat(2_500)}Authorization: Bearer b\r\n`),
+      400,
+      "Authorization",
+    ),
     broken("two content types", post("{}", `${JSON_TYPE}${JSON_TYPE}`), 400, "Content-Type"),
   ],
   "the length (9112 §6)": [
@@ -193,6 +199,8 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     broken("identity", chunked("{}", "Transfer-Encoding: identity\r\n"), 400, "Transfer-Encoding"),
     broken("chunks in HTTP/1.0", chunked("0\r\n\r\n").replace("HTTP/1.1", "HTTP/1.0"), 400, "Transfer-Encoding"),
     broken("a size that is no number", chunked("xyz\r\n{}\r\n0\r\n\r\n"), 400, "chunk"),
+    broken("a blank before an extension", chunked("2 ;a\r\n{}\r\n0\r\n\r\n"), 400, "chunk"),
+    broken("a line feed in an extension", chunked("2;a\nb\r\n{}\r\n0\r\n\r\n"), 400, "chunk"),
     broken("a negative size", chunked("-2\r\n{}\r\n0\r\n\r\n"), 400, "chunk"),
     broken("more than the size says", chunked('2\r\n{"amount":1}\r\n0\r\n\r\n'), 400, "chunk"),
     broken("chunks that are too large together", chunked(`3e8\r\n${"x".repeat(1_000)}\r\n`.repeat(3)), 413, "bytes"),
@@ -242,6 +250,24 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
         status: 404,
       }),
       pays: [5, 6],
+    },
+    {
+      ...served(
+        "after a request for an upgrade",
+        `${post('{"amount":40}', `${JSON_TYPE}Connection: Upgrade\r\nUpgrade: h2c\r\n`)}${pay(41)}`,
+        paid(40),
+        paid(41),
+      ),
+      pays: [40, 41],
+    },
+    {
+      ...served(
+        "after chunks with blank lines",
+        `${chunked('11\r\n{"amount":42}\r\n\r\n\r\n0\r\n\r\n')}${pay(43)}`,
+        paid(42),
+        paid(43),
+      ),
+      pays: [42, 43],
     },
     { ...served("empty lines between them", `${pay(7)}\r\n${pay(8)}\r\n\r\n`, paid(7), paid(8)), pays: [7, 8] },
     ...["GARBAGE\r\n\r\n", "garbage", "\0\x01\x02", '{"amount":1}', "\x80\xff\r\n", "GET\r\n"].map(

@@ -3,8 +3,8 @@ import { type AddressInfo, createServer, type Server, type Socket } from "node:n
 import { setTimeout as pause } from "node:timers/promises";
 import { problemResponse } from "@redoubt/protocol";
 import type { ClientCertificate } from "../../adapters/certificates/certificate-files.ts";
-import { httpProblemResponse } from "../../adapters/http/http-problems.ts";
-import type { HttpRequest } from "../../adapters/http/request-parser.ts";
+import { type Answer, httpProblemResponse } from "../../adapters/http/http-problems.ts";
+import type { HttpRequest } from "../../adapters/http/message-stream.ts";
 import { peerAddress } from "./client-address.ts";
 import { Connection, type ConnectionLimits, type ConnectionPorts } from "./connection.ts";
 import { ProxiedConnections } from "./proxy-protocol.ts";
@@ -15,7 +15,7 @@ export interface HttpServerLimits extends ConnectionLimits {
   readonly connectionsMax: number;
 }
 
-export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLines" | "bodyBytesMaxOf">> {
+export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsHeaders" | "bodyBytesMaxOf">> {
   /** To be answered by {@link Connection.answer}. */
   onRequest(request: HttpRequest, connection: Connection): void;
   /** The connection is closed. */
@@ -114,8 +114,8 @@ export class HttpServer implements ConnectionPorts {
     this.#turns.add(request, connection, request.body.length <= DEFERRED_BODY_BYTES_MAX);
   }
 
-  corsLines(origin: string | undefined): string {
-    return this.#ports.corsLines?.(origin) ?? "";
+  corsHeaders(origin: string | undefined): Answer["headers"] | undefined {
+    return this.#ports.corsHeaders?.(origin);
   }
 
   bodyBytesMaxOf(line: HttpRequest["line"]): number | undefined {

@@ -1,6 +1,6 @@
 /** How the client API answers a request, and how tracing observes that. */
 import type { Answer } from "../../adapters/http/http-problems.ts";
-import type { HttpRequest } from "../../adapters/http/request-parser.ts";
+import type { HttpRequest } from "../../adapters/http/message-stream.ts";
 import type { Route } from "./routing/routes.ts";
 import type { Sender } from "./sender.ts";
 

@@ -25,7 +25,6 @@ function closing(text: string, sentAt: number, isReading: boolean): { second: nu
     isClosing: false,
     heldBytes: 0,
     onRequest: (_request, each) => each.answer({ status: 200, headers: {}, bodyText: "" }),
-    corsLines: () => "",
     onClosed: () => undefined,
   } satisfies ConnectionPorts;
   const connection = new Connection(socket as Socket, ports);

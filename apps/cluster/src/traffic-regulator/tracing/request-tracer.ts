@@ -4,7 +4,7 @@
  */
 import { PROBLEM_TYPE_BASE } from "@redoubt/protocol";
 import { isRequestId, type RequestId, type RequestTraceSeen } from "@redoubt/shared";
-import type { HttpRequest } from "../../adapters/http/request-parser.ts";
+import type { HttpRequest } from "../../adapters/http/message-stream.ts";
 import type { OpenSpan, SpanAttributes, SpanExport, SpanTree } from "../../adapters/tracing/index.ts";
 import type { Answer } from "../http/index.ts";
 import type { Exchange, ExchangeTracer } from "../http/responder.ts";

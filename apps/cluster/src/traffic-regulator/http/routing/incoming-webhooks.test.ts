@@ -1,7 +1,7 @@
 import { compileContract, type RouteVerification } from "@redoubt/application";
 import { expect, it } from "vitest";
 import { z } from "zod";
-import { RequestParser } from "../../../adapters/http/request-parser.ts";
+import { MessageStream } from "../../../adapters/http/message-stream.ts";
 import { signatureOf } from "../../../adapters/webhook/signatures.ts";
 import { serveContract } from "../../../applications/served-contract.ts";
 import { createHasher } from "../../../runtime/hasher.ts";
@@ -50,16 +50,15 @@ function post(name: keyof typeof operations, body: string, more: Record<string, 
     ...more,
   });
   const found = findRoute("POST", `/${name}`, served.routes);
-  const parser = new RequestParser(
-    { headerBytesMax: 999, bodyBytesMax: 99 },
-    { bodyBytesMaxOf: () => webhookBytesMax(found) },
-  );
+  const limits = { headerBytesMax: 999, bodyBytesMax: 99 };
+  const parser = new MessageStream({ limits, bodyBytesMaxOf: () => webhookBytesMax(found) });
   parser.push(
     Buffer.from([`POST /${name} HTTP/1.1`, ...headers.map((each) => each.join(": ")), "", body].join("\r\n")),
   );
   const parsed = parser.next();
-  if (parsed?.kind !== "request" || found.kind !== "own" || !found.route.verify) throw new Error("not a webhook");
-  const result = webhooks.receive(found.route, found.route.verify, parsed.request, "");
+  if (typeof parsed !== "object" || "name" in parsed || found.kind !== "own" || !found.route.verify)
+    throw new Error("not a webhook");
+  const result = webhooks.receive(found.route, found.route.verify, parsed, "");
   return JSON.parse("status" in result ? result.bodyText : result.inputText);
 }
 

@@ -15,7 +15,7 @@ import {
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
 import { canonicalJson, LIMITS, OUTBOX_PRINCIPAL, type WebhookSecretsMessage } from "@redoubt/shared";
 import type { Answer } from "../../../adapters/http/http-problems.ts";
-import type { HttpRequest } from "../../../adapters/http/request-parser.ts";
+import type { HttpRequest } from "../../../adapters/http/message-stream.ts";
 import type { Selection } from "../../../adapters/http/strict-json.ts";
 import { verifyWebhook } from "../../../adapters/webhook/signatures.ts";
 import type { OwnRoute } from "../../../applications/routes/route-table.ts";

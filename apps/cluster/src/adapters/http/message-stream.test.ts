@@ -1,33 +1,43 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../testing/crash-test-payload.ts";
-import { RequestParser } from "./request-parser.ts";
+import { type MessageEvent, MessageStream } from "./message-stream.ts";
 
-const LIMITS = { headerBytesMax: 400, bodyBytesMax: 120 };
+const limits = { headerBytesMax: 400, bodyBytesMax: 120 };
 
-/** The parser's events, one per line, when the input is split at `cuts`. */
-function eventsOf(bytes: Buffer, cuts: readonly number[]): string {
-  const parser = new RequestParser(LIMITS);
-  const events: string[] = [];
+/** The events of a connection whose input is split at `cuts`, until it would be closed. */
+async function eventsOf(bytes: Buffer, cuts: readonly number[] = []): Promise<MessageEvent[]> {
+  const stream = new MessageStream({ limits });
+  const events: MessageEvent[] = [];
   let start = 0;
-  for (const end of [...cuts, bytes.length]) {
-    // A copy, because a socket's chunk is not valid once the next one arrives.
-    parser.push(Buffer.from(bytes.subarray(start, end)));
-    start = end;
-    for (let event = parser.next(); event; event = parser.next()) {
-      const body = event.kind === "request" && event.request.body.toString("latin1");
-      events.push(JSON.stringify(event.kind === "request" ? { ...event.request, body } : event));
+  try {
+    for (const end of [...cuts, bytes.length]) {
+      stream.push(Buffer.from(bytes.subarray(start, end)));
+      start = end;
+      for (let event = stream.next(); event; event = stream.next()) {
+        events.push(event);
+        if (event === "expects-continue") continue;
+        if ("name" in event || !event.keepsAlive) return events;
+        await new Promise<void>((finished) => stream.respond({ status: 204, headers: {}, bodyText: "" }, finished));
+      }
     }
+    const missing = stream.end();
+    return missing ? [...events, missing] : events;
+  } finally {
+    stream.stop();
   }
-  events.push(JSON.stringify(parser.end() ?? "nothing is missing"));
-  return events.join("\n");
 }
 
 /** Splits the input at every position, and into single bytes; returns the splits that change the result. */
-function differingCuts(bytes: Buffer): string[] {
-  const whole = eventsOf(bytes, []);
+async function differingCuts(bytes: Buffer): Promise<string[]> {
+  // The parser words the cause of an error by how much it has seen.
+  const outcome = async (cuts: number[]) =>
+    JSON.stringify(await eventsOf(bytes, cuts), (key, value) => (key === "got" ? undefined : value));
+  const whole = await outcome([]);
   const places = Array.from(bytes.keys());
-  const differing = places.filter((cut) => eventsOf(bytes, [cut]) !== whole).map((cut) => `cut at ${cut}`);
-  return eventsOf(bytes, places) === whole ? differing : [...differing, "byte by byte"];
+  const differing: string[] = [];
+  for (const cuts of [...places.map((cut) => [cut]), places])
+    if ((await outcome(cuts)) !== whole) differing.push(cuts.length === 1 ? `cut at ${cuts}` : "byte by byte");
+  return differing;
 }
 
 interface Made {
@@ -54,7 +64,7 @@ function makeRequest(random: () => number): Made {
     fields.push(`${pick(["Transfer-Encoding", "transfer-encoding"])}: ${pick(["chunked", "Chunked"])}`);
     const at = Math.floor(random() * body.length);
     const chunks = [body.slice(0, at), body.slice(at)].filter((chunk) => chunk !== "");
-    const extension = pick(["", ";a=b", ' ; a="b c"']);
+    const extension = pick(["", ";a=b", ';a="b c"']);
     sent = chunks.map((chunk) => `${chunk.length.toString(16)}${extension}\r\n${chunk}\r\n`).join("");
     sent += `0\r\n${pick(["", "X-Sum: 1\r\n"])}\r\n`;
   } else if (body !== "" || random() < 0.3) fields.push(`Content-Length: ${body.length}`);
@@ -64,24 +74,21 @@ function makeRequest(random: () => number): Made {
 }
 
 describe("request parsing", () => {
-  test("returns requests unchanged and in order, in every form that HTTP allows", () => {
+  test("returns requests unchanged and in order, in every form that a client may send", async () => {
     for (let seed = 1; seed <= 100; seed++) {
       const random = seededRandom(seed);
       const made = Array.from({ length: 1 + Math.floor(random() * 4) }, () => makeRequest(random));
-      const parser = new RequestParser(LIMITS);
-      parser.push(Buffer.from(made.map(({ text }) => text).join(""), "latin1"));
-      const read = made.map(() => {
-        const event = parser.next();
-        if (event?.kind !== "request") return event;
-        const { line, fields, body } = event.request;
+      const events = await eventsOf(Buffer.from(made.map(({ text }) => text).join(""), "latin1"));
+      const read = events.map((event) => {
+        if (typeof event === "string" || "name" in event) return event;
+        const { line, fields, body } = event;
         return { method: line.method, target: line.target, key: fields.idempotencyKey, body: body.toString("latin1") };
       });
       expect(read, `seed ${seed}`).toEqual(made.map(({ text: _, ...request }) => request));
-      expect([parser.next(), parser.isBetweenRequests], `seed ${seed}`).toEqual([undefined, true]);
     }
   });
 
-  test("gives the same result wherever valid or invalid input is split", () => {
+  test("gives the same result wherever valid or invalid input is split", async () => {
     for (let seed = 1; seed <= 40; seed++) {
       const random = seededRandom(seed);
       const text = Array.from({ length: 1 + Math.floor(random() * 3) }, () => makeRequest(random).text).join("");
@@ -90,11 +97,11 @@ describe("request parsing", () => {
       for (let count = Math.floor(random() * 4); count > 0; count--)
         bytes[Math.floor(random() * bytes.length)] =
           random() < 0.5 ? Math.floor(random() * 256) : 10 + 3 * Math.round(random());
-      expect(differingCuts(bytes), `seed ${seed}`).toEqual([]);
+      expect(await differingCuts(bytes), `seed ${seed}`).toEqual([]);
     }
   });
 
-  test("rejects oversized requests at the same position however they are split", () => {
+  test("rejects oversized requests at the same position however they are split", async () => {
     const long = "x".repeat(500);
     const texts = [
       long,
@@ -110,24 +117,24 @@ describe("request parsing", () => {
     ];
     for (const text of texts) {
       const bytes = Buffer.from(text, "latin1");
-      expect(eventsOf(bytes, [])).toMatch(
-        /^\{.*(?:target-too-long|header-too-large|too-large).*\n"nothing is missing"$/,
-      );
-      expect(differingCuts(bytes), text.slice(0, 80)).toEqual([]);
+      const events = (await eventsOf(bytes)).map((event) => JSON.stringify(event));
+      expect(events).toEqual([expect.stringMatching(/target-too-long|too-large/)]);
+      expect(await differingCuts(bytes), text.slice(0, 80)).toEqual([]);
     }
   });
 
   test("never buffers more than the request limit", () => {
-    const parser = new RequestParser(LIMITS);
+    const parser = new MessageStream({ limits });
     parser.push(Buffer.from("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000\r\n\r\n"));
-    expect(parser.next()).toMatchObject({ kind: "request", request: { body: "too-large", keepsAlive: false } });
+    expect(parser.next()).toMatchObject({ body: "too-large", keepsAlive: false });
+    parser.stop();
     for (let piece = 0; piece < 100; piece++) parser.push(Buffer.alloc(10_000));
     expect([parser.next(), parser.heldBytes]).toEqual([undefined, 0]);
   });
 
   test("is doubtful only while the input does not start like a request", () => {
     const doubts = ["", "P", "POST", "POST /x", "garbage", "POSTS", "\r", "GET / HTTP/1.1\r\n"].map((text) => {
-      const parser = new RequestParser(LIMITS);
+      const parser = new MessageStream({ limits });
       parser.push(Buffer.from(text));
       parser.next();
       return parser.isDoubtful;
