@@ -2,6 +2,7 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
+import { PROTOCOL_REVISION } from "@redoubt/shared";
 import { expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
@@ -39,7 +40,12 @@ function agentIdentity(host: Host): { cert: string; key: string } {
 /** An agent acknowledges the data of a peer that it accepts, and otherwise closes the connection. */
 async function isAcceptedBy(host: Host, identity: { cert: string; key: string }): Promise<boolean> {
   const port = await host.forward(cluster.network.portBase + AGENT_PORT_OFFSET, { address: host.address });
-  const options = { host: "127.0.0.1", port, rejectUnauthorized: false, ALPNProtocols: ["redoubt/2+ack"] };
+  const options = {
+    host: "127.0.0.1",
+    port,
+    rejectUnauthorized: false,
+    ALPNProtocols: [`redoubt/${PROTOCOL_REVISION}+ack`],
+  };
   const socket = connect({ ...options, ...identity }, () => socket.write(Buffer.of(0)));
   return new Promise<boolean>((resolve) => {
     socket.on("error", () => undefined).once("data", () => resolve(true));

@@ -1,4 +1,4 @@
-/** `helm upgrade` on real kubelets: from the last release while a replica is unready, and to larger volumes. */
+/** `helm upgrade` on real kubelets: from the last release, within a protocol revision while a replica is unready, and to larger volumes. */
 import { strict as assert } from "node:assert";
 import { describe, expect } from "vitest";
 import { send } from "../harness/http.ts";
@@ -20,8 +20,7 @@ import { underLoad } from "./load.ts";
 
 useKubernetes();
 
-/** The last release whose StatefulSets had rolling updates. */
-const RELEASED = "ff5652bd";
+const RELEASED = "eaa15223";
 const PODS = 13;
 const POLL_MS = 2_000;
 
@@ -87,19 +86,31 @@ describe("from the last release", () => {
     return pods;
   }
 
-  check("an upgrade with one replica unready keeps the quorum and the password", async () => {
-    const before = await installed();
+  const upgraded = check("all pods restart together, which loses no request and keeps the password", async () => {
+    await installed();
     const password = await release.password();
+    const figures = await underLoad(await release.newClient("load", "127.0.0.2"), async () => {
+      await release.helm("upgrade", []);
+      await release.allReady(PODS, isNew);
+    });
+    expect(await release.password()).toBe(password);
+    await assertPasswordWorks(release, password);
+    return figures;
+  });
+
+  check("a rolling upgrade with one replica unready keeps the quorum", [upgraded], async () => {
+    const before = await release.allReady(PODS);
+    const isReplaced = ({ uid }: PodState): boolean => !before.some((pod) => pod.uid === uid);
     const unready = before.find(({ name }) => name === "redoubt-replica-1") ?? assert.fail("there is no first replica");
     const healthy = (pods: readonly PodState[]) =>
       pods.filter(({ name, role }) => role === "replica" && name !== unready.name);
-    const figures = await underLoad(await release.newClient("load", "127.0.0.2"), async (served) => {
+    return underLoad(await release.newClient("load", "127.0.0.2"), async (served) => {
       const repair = await detachVolume(unready);
       await served();
-      await release.helm("upgrade", []);
+      await release.helm("upgrade", ["--set", "logLevel=debug"]);
       const held = await watchUntil("the other components", before, (pods) => {
-        const upgraded = pods.filter((pod) => isNew(pod) && (pod.isReady || pod.name === unready.name));
-        return upgraded.length === PODS - healthy(before).length;
+        const replaced = pods.filter((pod) => isReplaced(pod) && (pod.isReady || pod.name === unready.name));
+        return replaced.length === PODS - healthy(before).length;
       });
       expect(runsOf(healthy(held))).toStrictEqual(runsOf(healthy(before)));
       await served();
@@ -107,13 +118,9 @@ describe("from the last release", () => {
       await watchUntil(
         "the replicas",
         before,
-        (pods) => pods.filter((pod) => isNew(pod) && pod.isReady).length === PODS,
+        (pods) => pods.filter((pod) => isReplaced(pod) && pod.isReady).length === PODS,
       );
     });
-    expect(await release.password()).toBe(password);
-    await assertPasswordWorks(release, password);
-    expect(await release.kubectl("get jobs,roles,serviceaccounts -o name"), "the hook is gone").not.toMatch(/strategy/);
-    return figures;
   });
 });
 

@@ -124,7 +124,6 @@ const sharingReleaseParts = [
     aliases: ["upgrade-740c09da"],
   },
   { name: "upgrade-0.3.0", minutes: 40, lock: RELEASES, e2e: "upgrade", env: { E2E_RELEASE: "2d2ba435" } },
-  { name: "upgrade-0.4.0", minutes: 40, lock: RELEASES, e2e: "upgrade", env: { E2E_RELEASE: "eaa15223" } },
   { name: "repair-ff5652bd", minutes: 60, lock: RELEASES, e2e: "repair/bank", env: { E2E_RELEASE: "ff5652bd" } },
   ...[1, 2, 3, 4, 5].map((shard) => ({
     name: `lifecycle-pairs-${shard}`,
@@ -148,13 +147,15 @@ const sharingReleaseParts = [
 /** @type {Part[]} what `npm run test:release` adds: old releases, packages, Kubernetes, soak runs, mutants and seeds */
 export const releaseParts = [
   ...sharingReleaseParts,
-  // These two upgrades restart all servers at once and time the pause, which depends on the CPU time that they get.
-  { name: "upgrade", minutes: 40, e2e: "upgrade" },
-  { name: "upgrade-742ba4d", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "742ba4d" } },
+  // The pause of an upgrade depends on the CPU time that it gets, so only a part that runs alone limits it.
+  { name: "upgrade-0.4.0", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "eaa15223", E2E_TIMED: "yes" } },
+  { name: "upgrade", minutes: 40, e2e: "upgrade", env: { E2E_TIMED: "yes" } },
+  { name: "upgrade-742ba4d", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "742ba4d", E2E_TIMED: "yes" } },
   { name: "history", minutes: 40, e2e: "history" },
   { name: "package-git", minutes: 30, e2e: "package", env: { E2E_FROM_GIT: "yes" } },
   { name: "kubernetes", minutes: 60, e2e: "kubernetes/kubernetes" },
   { name: "kubernetes-upgrade", minutes: 60, e2e: "kubernetes/upgrade" },
+  { name: "hosts-upgrade", minutes: 20, e2e: "hosts/upgrade", aliases: ["hosts"] },
   { name: "hosts-failover", minutes: 50, e2e: "hosts/failover", aliases: ["hosts"] },
   { name: "busy", minutes: 24, e2e: "containment/busy" },
   { name: "under-attack", minutes: 52, e2e: "containment/under-attack" },

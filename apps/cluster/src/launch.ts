@@ -18,7 +18,7 @@ import {
   readDatabaseEnvironment,
   readSeparationSetting,
 } from "./env.ts";
-import { runsThisBuild } from "./launch/build.ts";
+import { ranOtherRevision, runsThisBuild } from "./launch/build.ts";
 import { checkPorts } from "./launch/check-ports.ts";
 import { DATA_FORMAT, migrationsOf } from "./launch/data-format.ts";
 import { exampleRequest } from "./launch/example-request.ts";
@@ -38,6 +38,7 @@ import { warnAboutNode } from "./launch/readiness/node-support.ts";
 import { awaitTakeoverReadiness } from "./launch/readiness/takeover.ts";
 import { RunningCluster } from "./launch/running-cluster.ts";
 import { replaceRunning } from "./launch/replace-running.ts";
+import { awaitFirstReplies, stopOtherRevision } from "./launch/restart-together.ts";
 import { requireRunningSeparated, requireSeparation, warnAboutSeparation } from "./launch/separation.ts";
 import { awaitReady, endDeadCluster, runningAgents, startAgents, stopCluster } from "./launch/start.ts";
 import { refuseMissedRotation } from "./launch/join/missed-rotation.ts";
@@ -105,6 +106,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
         `a cluster is running on ${data} already (${agent.name}, pid ${agent.pid}); stop it with: redoubt down --data ${shellWord(data)}`,
       );
     const migrations = migrationsOf(readClusterFile(data)?.dataFormat ?? DATA_FORMAT);
+    const isRolling = agent !== undefined && !ranOtherRevision(data);
     if (!agent) await endDeadCluster(data, print);
     if (!agent) await refuseMissedRotation(data);
     interrupted.throwIfAborted();
@@ -125,15 +127,18 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
         if (agent) await requireRunningSeparated(data, planned);
         await settleDatabases(data, planned, isNew, databases, print);
         await settlePostgres(data, planned, print, interrupted);
+        await stopOtherRevision({ data, print, interrupted });
       }),
     );
     writeFlagsFile(data, flags);
     for (const migration of migrations) print(migration);
     const administrator = firstAdministrator(data, readAdministratorEnvironment());
     const logLevel = request.debug ? "debug" : "info";
-    if (agent) await replaceRunning({ data, cluster, logLevel, print, interrupted });
-    if (agent && !flags.isSettled) await awaitFlags(data, print, interrupted);
-    const waiting = agent ? undefined : await startStopped(data, cluster, logLevel, interrupted);
+    if (isRolling) await replaceRunning({ data, cluster, logLevel, print, interrupted });
+    if (isRolling && !flags.isSettled) await awaitFlags(data, print, interrupted);
+    const waiting = isRolling
+      ? undefined
+      : await (agent ? restart : startStopped)(data, cluster, logLevel, interrupted);
     if (!cluster.development) warnAboutNode(print);
     warnAboutNpmBuild(data, cluster, print);
     await warnAboutLogins(data, cluster, print);
@@ -162,6 +167,20 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
 }
 
 /** Resolves with the reason if the cluster needs other hosts before it can serve. */
+async function awaitServing(data: string, cluster: ClusterFile, interrupted: AbortSignal): Promise<string | undefined> {
+  if (cluster.host) return awaitFirstHost(cluster, data, print, interrupted);
+  await awaitReady(cluster, data, print, interrupted);
+  await awaitTakeoverReadiness(new RunningCluster(data, cluster), print, interrupted);
+  return undefined;
+}
+
+/** Clients are waiting, so neither an interruption nor a failure stops the servers again. */
+const restart: typeof startStopped = async (data, cluster, logLevel, interrupted) => {
+  await startAgents(data, cluster, logLevel, new AbortController().signal);
+  await awaitFirstReplies({ data, print, interrupted }, cluster.portBase);
+  return awaitServing(data, cluster, interrupted);
+};
+
 async function startStopped(
   data: string,
   cluster: ClusterFile,
@@ -172,10 +191,7 @@ async function startStopped(
   try {
     print(`starting ${cluster.nodes.length} ${cluster.nodes.length === 1 ? "node" : "nodes"}`);
     await startAgents(data, cluster, logLevel, interrupted);
-    if (cluster.host) return await awaitFirstHost(cluster, data, print, interrupted);
-    await awaitReady(cluster, data, print, interrupted);
-    await awaitTakeoverReadiness(new RunningCluster(data, cluster), print, interrupted);
-    return undefined;
+    return await awaitServing(data, cluster, interrupted);
   } catch (error) {
     const isExplained = interrupted.aborted || error instanceof UsageError || error instanceof CrashLoopError;
     const cause = isExplained ? undefined : startFailureCause(data, startedAt);

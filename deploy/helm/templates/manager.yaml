@@ -47,7 +47,8 @@ rules:
     resources: [pods]
     verbs: [patch]
     resourceNames: {{ include "redoubt.podNames" (list . "manager") | splitList " " | toJson }}
-  - { apiGroups: [""], resources: [pods], verbs: [get], resourceNames: {{ toJson $pods }} }
+  # Across protocol revisions all pods restart together, which no eviction could do.
+  - { apiGroups: [""], resources: [pods], verbs: [get, delete], resourceNames: {{ toJson $pods }} }
   - { apiGroups: [""], resources: [pods/eviction], verbs: [create], resourceNames: {{ toJson $pods }} }
   - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, patch], resourceNames: {{ toJson $claims }} }
   # The claims of removed servers. A component's first server is never removed.

@@ -39,8 +39,7 @@ spec:
   podManagementPolicy: Parallel
   {{- if not $isManager }}
   # The manager evicts outdated pods. A rolling update would delete a ready pod while one with a lower number is unready.
-  # The null removes what Kubernetes has added to a StatefulSet that had the default strategy.
-  updateStrategy: { type: OnDelete, rollingUpdate: null }
+  updateStrategy: { type: OnDelete }
   {{- end }}
   selector: { matchLabels: {{ $selector }} }
   template:

@@ -18,6 +18,8 @@ export class Host extends CommandLine {
   readonly data: string;
   /** Variables for every later command. */
   readonly environment: Record<string, string>;
+  /** The command line that is installed on this host. */
+  program = redoubtProgram;
   readonly #layout: Layout;
   readonly #switch: Switch;
   readonly #tunnels = new Tunnels(() => this.#namespaces);
@@ -81,7 +83,7 @@ export class Host extends CommandLine {
   }
 
   command(args: readonly string[], options?: CommandOptions): Promise<Ended> {
-    return this.run([process.execPath, redoubtProgram, ...args], { limitMs: COMMAND_LIMIT_MS, ...options });
+    return this.run([process.execPath, this.program, ...args], { limitMs: COMMAND_LIMIT_MS, ...options });
   }
 
   /** Returns a port on the test's loopback whose connections this host passes on to `port`. It outlasts a reboot. */

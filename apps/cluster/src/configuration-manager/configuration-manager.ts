@@ -76,6 +76,7 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
         manager?.links.onControl?.(from, message);
       },
       onPeerConnected: (name, component) => manager?.links.onPeerConnected?.(name, component),
+      onOtherRevision: (name) => manager?.registry.noteOtherRevision(name),
     });
   const lock = openLeaderLock(server, cluster);
   const hasLock = await lock.tryTake();

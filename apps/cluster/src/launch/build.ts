@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { LINK_PROTOCOL } from "../adapters/link/index.ts";
+import { tryOr } from "../adapters/try-or.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { ownBuild } from "../runtime/own-build.ts";
 
@@ -13,10 +14,9 @@ export function recordBuild(data: string): void {
   writeFileSync(buildFile(data), ownBuild());
 }
 
-/** False if the running servers cannot talk to servers of this build. */
-export const speaksThisProtocol = (data: string): boolean =>
-  existsSync(protocolFile(data)) && readFileSync(protocolFile(data), "utf8") === LINK_PROTOCOL;
+/** Whether the folder's processes, running or stopped, cannot talk to those of this build. */
+export const ranOtherRevision = (data: string): boolean =>
+  existsSync(dataLayout(data).run) && tryOr(() => readFileSync(protocolFile(data), "utf8"), "") !== LINK_PROTOCOL;
 
-/** False if the cluster was started by a version that did not record its build. */
 export const runsThisBuild = (data: string): boolean =>
   existsSync(buildFile(data)) && readFileSync(buildFile(data), "utf8") === ownBuild();

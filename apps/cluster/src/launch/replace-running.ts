@@ -1,45 +1,33 @@
 /**
- * Upgrades a running cluster to this build. Agents go first, because they start everything else, and the manager is next.
- * If the protocol is the same, the manager then replaces the other servers one at a time while clients are served
- * (configuration-manager/cluster/rejuvenation/rejuvenation.ts). Otherwise they all restart together, which pauses replies.
+ * Upgrades a running cluster to another build of its protocol revision. Agents go first, because they start everything else,
+ * and the manager is next. It then replaces the other servers one at a time while clients are served
+ * (configuration-manager/cluster/rejuvenation/rejuvenation.ts).
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { rmSync } from "node:fs";
 import type { ServerComponent } from "@redoubt/protocol";
-import { isOnRequestPath, NODE_KEEPER } from "@redoubt/shared";
+import { NODE_KEEPER } from "@redoubt/shared";
 import {
   isAlive,
-  kill,
   listProcessRecords,
-  type ProcessRecord,
   ProcessSupervisor,
   readProcessRecord,
   stop,
 } from "../adapters/supervisor/index.ts";
 import type { ServerAge } from "../configuration-manager/cluster/rejuvenation/types.ts";
 import { agentStart } from "../node-agent/agent-start.ts";
-import { announceRestart, DEFERRAL_MAX_MS, endRestart } from "../node-agent/planned-restart.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { portsOf } from "../runtime/ports.ts";
-import { recordBuild, speaksThisProtocol } from "./build.ts";
-import { probe } from "./readiness/probe.ts";
-import { spareServers } from "./readiness/spare-servers.ts";
+import { recordBuild } from "./build.ts";
 import { RunningCluster } from "./running-cluster.ts";
 import { agentStarts, printExitReason } from "./start.ts";
 import { timeoutUsed, processorPressure, stillAt, PROGRESS_PERIOD_MS } from "./timeouts.ts";
 
 const POLL_MS = 250;
 const GRACE_MS = 15_000;
-/** The time that a regulator gets, once it is ready, for the requests that have been waiting. */
-const BACKLOG_MS = 3_000;
 /** How long a server may make no progress, excluding time in which the machine was overloaded. */
 const SERVER_LIMIT_MS = 180_000;
-/**
- * Servers are upgraded before their callers, because only the new version understands new messages. Masters of an earlier
- * release cannot admit a replica of this one.
- */
 const ORDER: readonly ServerComponent[] = [
   "state-master",
   "state-replica",
@@ -157,72 +145,16 @@ async function replaceServers(replacement: Replacement, running: RunningCluster,
   }
 }
 
-const serverRecords = (data: string): ProcessRecord[] =>
-  listProcessRecords(dataLayout(data).run).filter(({ name }) => isOnRequestPath(name.replace(/-\d+$/, "")));
-
-/** Returns when a local port answers with 200. It also returns on timeout, because the upgrade only gets slower without it. */
-async function awaitAnswer({ interrupted }: Replacement, port: number, path: string): Promise<void> {
-  const deadline = performance.now() + DEFERRAL_MAX_MS;
-  while (performance.now() < deadline) {
-    await pause(POLL_MS);
-    interrupted.throwIfAborted();
-    if ((await probe(`http://127.0.0.1:${port}${path}`, interrupted, DEFERRAL_MAX_MS)) === 200) return;
-  }
-}
-
-/**
- * To the protocol this is a crash of every server, which loses no acknowledged request (I3). Killing them is faster than
- * stopping them, and leaves the masters' databases running. The pause lasts as long as their starts keep the CPUs busy, so
- * the console finishes its start before, and the spare servers begin theirs after.
- */
-async function restartTogether(replacement: Replacement, running: RunningCluster, since: number): Promise<void> {
-  const { data, cluster } = replacement;
-  const ports = portsOf(cluster.portBase);
-  await awaitAnswer(replacement, ports.console, "/login");
-  const isHere = await serversHere(replacement, running);
-  const servers = (await running.ages()).filter((age) => isOnRequestPath(age.component) && isHere(age));
-  const old = servers
-    .filter(({ startedAt }) => startedAt === null || Date.parse(startedAt) < since)
-    .map(({ name }) => name);
-  const records = serverRecords(data).filter(({ name }) => old.includes(name));
-  // Servers on other hosts still run the previous version, so none of this host's can be spared.
-  announceRestart(data, records, cluster.host ? [] : spareServers(servers, (await running.status()).degrees));
-  for (const record of records) kill(record);
-  await awaitAnswer(replacement, ports.clientApi, "/readyz");
-  await pause(BACKLOG_MS);
-  endRestart(data);
-  await until(replacement, async () => {
-    const ages = await running.ages().catch(() => undefined);
-    if (!ages) return "the configuration manager does not answer";
-    const restarted = ages.filter(({ name }) => old.includes(name));
-    const missing = [
-      ...olderThan(restarted, since),
-      ...restarted.filter(({ state }) => state !== "up").map(({ name }) => name),
-    ];
-    return missing.length > 0 ? `${[...new Set(missing)].join(", ")}: no new process` : undefined;
-  });
-  replacement.print(`replaced ${old.join(", ")}`);
-}
-
 export async function replaceRunning(replacement: Replacement): Promise<void> {
   const { data, cluster, print } = replacement;
   const since = Date.now();
   const running = new RunningCluster(data, cluster);
-  const isRolling = speaksThisProtocol(data);
-  print(
-    `this cluster runs another version of Redoubt: starting ${isRolling ? "a rolling upgrade" : "an upgrade that pauses replies while all servers restart"}`,
-  );
+  print("this cluster runs another version of Redoubt: starting a rolling upgrade");
   await replaceAgents(replacement);
   print(`replaced the agents of ${cluster.nodes.length} nodes`);
-  // The new manager may order other settings than the servers have.
-  if (!isRolling) announceRestart(data, serverRecords(data));
-  try {
-    await replaceAdministration(replacement, running);
-    print("replaced the configuration manager and the console");
-    await (isRolling ? replaceServers : restartTogether)(replacement, running, since);
-  } finally {
-    endRestart(data);
-  }
+  await replaceAdministration(replacement, running);
+  print("replaced the configuration manager and the console");
+  await replaceServers(replacement, running, since);
   recordBuild(data);
   print("all processes now run this version");
 }

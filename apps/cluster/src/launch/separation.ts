@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { NOT_SEPARATED, separationWarning } from "@redoubt/shared";
 import { readSeparationSetting, readUnseparatedAllowed } from "../env.ts";
-import { EARLIER_RELEASE, NotSeparatedError, needsSeparation } from "../node-agent/separation/requirement.ts";
+import { NotSeparatedError, needsSeparation } from "../node-agent/separation/requirement.ts";
 import { Separator } from "../node-agent/separation/separator.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
@@ -47,8 +47,7 @@ export async function requireRunningSeparated(data: string, cluster: ClusterFile
   const status = await new RunningCluster(data, cluster).status().catch(() => undefined);
   const here = status?.nodes.filter((node) => cluster.nodes.some(({ name }) => name === node.name)) ?? [];
   for (const { separation } of here.flatMap(({ servers }) => servers))
-    if (separation?.mechanism === "none" && separation.reason !== EARLIER_RELEASE)
-      throw new NotSeparatedError(separation.reason);
+    if (separation?.mechanism === "none") throw new NotSeparatedError(separation.reason);
 }
 
 export async function warnAboutSeparation(

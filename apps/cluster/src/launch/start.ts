@@ -60,7 +60,7 @@ export async function endDeadCluster(data: string, print: (line: string) => void
     throw new RefusedError(`these processes of the previous cluster cannot be stopped: ${namesOf(surviving)}`);
 }
 
-const namesOf = (records: readonly ProcessRecord[]): string =>
+export const namesOf = (records: readonly ProcessRecord[]): string =>
   records.map(({ name, pid }) => `${name} (pid ${pid})`).join(", ");
 
 /** The agents of one folder restart each other. The only agent of a host needs a keeper instead. */

@@ -39,7 +39,7 @@ import { withReplay } from "./journal-notes.ts";
 import { JOURNAL_STAMP_MS, JournalStamps } from "./journal-stamps.ts";
 import { offerLifeLine } from "./life-line.ts";
 import { answerOperations } from "./operations.ts";
-import { awaitTurn, isRestartPlanned } from "./planned-restart.ts";
+import { awaitTurn } from "./planned-restart.ts";
 import { stopDatabaseOf } from "./removed-database.ts";
 import { RotationFollower } from "./rotation-follower.ts";
 import { SavedReports } from "./saved-reports.ts";
@@ -245,7 +245,6 @@ class NodeAgent {
             await awaitTurn(environment.data, of.server);
             await this.#supplies.prepare(of, () => this.#isWanted(of));
           },
-          isRestartPlanned: (record) => isRestartPlanned(environment.data, record),
           emptyJournal: (rebuild) => emptyJournal(this.#server, order.server, rebuild),
           discardStore: () => discardStore(this.#server, order.server),
           admitJournal: (of) => this.#stamps.admit(of, this.#server.peers),

@@ -20,12 +20,10 @@ const FIRST_PID = 2 ** 30;
 
 let records: ProcessRecord[];
 let runner: ServerRunner;
-let isRestartPlanned: boolean;
 
 beforeEach(async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] });
   records = [];
-  isRestartPlanned = false;
   const start = ({ name, command }: { name: string; command: string }): Promise<ProcessRecord> => {
     const startedAt = new Date().toISOString();
     const record = { name, command, pid: FIRST_PID + records.length, startedAt } as unknown as ProcessRecord;
@@ -40,7 +38,6 @@ beforeEach(async () => {
     environment: () => ({}),
     command: () => ["server"],
     separate: () => Promise.resolve(undefined),
-    isRestartPlanned: () => isRestartPlanned,
     changed: () => undefined,
   });
   await runner.start();
@@ -138,21 +135,10 @@ describe("a server's next process", () => {
   });
 });
 
-describe("a process that an upgrade restarts", () => {
-  it("does not exit as a failure", async () => {
-    isRestartPlanned = true;
-    end();
-    expect(runner.report.lastExit).toMatchObject({ isOrdered: true });
-    expect(await pauseMs()).toBeLessThanOrEqual(10);
-  });
-
-  it.each([true, false])("is the only kind that changed settings do not stop (planned: %s)", (isPlanned) => {
-    isRestartPlanned = isPlanned;
-    void runner.follow({ ...ORDER, settings: { clientAddress: "127.0.0.1" } });
-    isRestartPlanned = false;
-    end();
-    expect(runner.report.lastExit?.isOrdered ?? false).toBe(!isPlanned);
-  });
+it("stops a process whose settings have changed", () => {
+  void runner.follow({ ...ORDER, settings: { clientAddress: "127.0.0.1" } });
+  end();
+  expect(runner.report.lastExit?.isOrdered).toBe(true);
 });
 
 describe("an isolated server", () => {

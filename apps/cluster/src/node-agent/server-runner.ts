@@ -8,7 +8,7 @@
  */
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { SEPARATED_COMPONENTS, type ServerOrder, type ServerReport } from "@redoubt/shared";
+import type { ServerOrder, ServerReport } from "@redoubt/shared";
 import { generateEvidenceKeyPair, generateLinkKeyPair } from "../adapters/certificates/index.ts";
 import {
   freezeFamily,
@@ -24,7 +24,7 @@ import { writeForServer, writeKeys } from "../runtime/identity-files.ts";
 import { isIdentityOld } from "../runtime/identity-renewal.ts";
 import { processIncarnation } from "../runtime/incarnation.ts";
 import { MANAGER_RESTARTS } from "./planned-restart.ts";
-import { EARLIER_RELEASE, NOT_SEPARATED_CAUSE, NotSeparatedError } from "./separation/requirement.ts";
+import { NOT_SEPARATED_CAUSE, NotSeparatedError } from "./separation/requirement.ts";
 import type { Separated } from "./separation/separator.ts";
 
 /** The delay before the second restart; the first is immediate. */
@@ -49,8 +49,6 @@ export interface RunnerDependencies {
   readonly command: (order: ServerOrder) => readonly string[];
   /** Fetches what the server needs from the manager. Rejects if the server should no longer run. */
   readonly prepare?: (order: ServerOrder) => Promise<void>;
-  /** True if an upgrade is about to kill this process, or has done so. */
-  readonly isRestartPlanned: (record: ProcessRecord) => boolean;
   /** False if the journal could not be emptied. */
   readonly emptyJournal?: (rebuild: string) => Promise<boolean>;
   /** Called after two native crashes in a row. The next process rebuilds the store from its journal. */
@@ -117,12 +115,7 @@ export class ServerRunner {
     this.#record = record;
     this.#startedAt = Date.parse(record.startedAt);
     if (previous.incarnation.startsWith(`${this.order.incarnation}.`)) this.#entryUsedBy = this.order.incarnation;
-    const isOlder = previous.separation === undefined && SEPARATED_COMPONENTS.includes(this.order.component);
-    this.#report = {
-      ...previous,
-      state: "running",
-      ...(isOlder && { separation: { mechanism: "none", reason: EARLIER_RELEASE } }),
-    };
+    this.#report = { ...previous, state: "running" };
   }
 
   /** Reconciles the process with the order's desired state. */
@@ -134,8 +127,7 @@ export class ServerRunner {
     if (this.#report.state === "isolated") return;
     if (order.desired === "stopped") await this.stop();
     else if (order.desired === "killed") this.#kill();
-    else if (this.#record && (replaced || (settingsChanged && !this.#dependencies.isRestartPlanned(this.#record))))
-      await this.#replace(this.#record);
+    else if (this.#record && (replaced || settingsChanged)) await this.#replace(this.#record);
     else await this.start();
   }
 
@@ -218,7 +210,6 @@ export class ServerRunner {
   ended(record: ProcessRecord, end: ProcessEnd): boolean {
     if (record.pid !== this.#record?.pid) return false;
     this.#record = undefined;
-    this.#isShutDown ||= this.#dependencies.isRestartPlanned(record);
     this.#isShutDown ||= this.order.component === "configuration-manager" && end.exitCode === MANAGER_RESTARTS;
     this.#nativeCrashes = NATIVE_CRASHES.has(end.signal) ? this.#nativeCrashes + 1 : 0;
     if (this.#nativeCrashes > 0 && this.#nativeCrashes % 2 === 0) this.#dependencies.discardStore?.();

@@ -26,6 +26,8 @@ export const portsOf = (base: number) => ({
       throw new RangeError(`${component}-${number}: at most ${count} of this component have a port`);
     return base + first + number - 1;
   },
+  /** Open while `redoubt up` waits for other hosts. Every firewall admits it, as the port of a fourteenth master. */
+  upgrade: base + 69,
   masterPostgres: (number: number): number => base + 69 + number,
   /** Where standby managers on other hosts reach the administration API of the active one. */
   managerRelay: base + 84,

@@ -15,11 +15,11 @@ import {
   type DirectoryMessage,
   isComponent,
   isControlKind,
-  isOnRequestPath,
   type LimitWarning,
   type PolicyReport,
   type OperationsReport,
   type PeerAddress,
+  otherRevisionText,
   PROTOCOL_REVISION,
   type ServerCondition,
   type ServerHealthMessage,
@@ -47,6 +47,7 @@ export interface ServerProcessHandlers {
   readonly onPeerConnected?: (server: ServerName, component: Component) => void;
   /** The peer's connection has closed: its process has exited, or it is reconnecting. */
   readonly onPeerGone?: (server: ServerName, component: Component) => void;
+  readonly onOtherRevision?: (server: ServerName) => void;
 }
 
 export interface HealthPart {
@@ -132,13 +133,10 @@ export class ServerProcess {
     const version = identityVersion(this.layout.tls(node, server));
     const identity = readLinkIdentity(this.layout.tls(node, server));
     this.trustStamp = trustStamp(identity);
-    const needsProtocol = (peer: string): boolean =>
-      isOnRequestPath(this.environment.component) && isOnRequestPath(peer);
     this.#links = new PeerLinks({
       clusterName: cluster,
       identity,
       ...(!isWildcard(address) && { localAddress: address }),
-      needsProtocol,
       revocations: this.#revocations,
       onViolation: (peer, reason) => this.#violation(peer?.server ?? "unknown", reason),
       onPeerConnected: (peer) => {
@@ -151,7 +149,10 @@ export class ServerProcess {
       address,
       port,
       identity,
-      needsProtocol,
+      onOtherRevision: (peer) => {
+        this.log.warn(`refused a link: ${otherRevisionText(peer.server)}`);
+        handlers.onOtherRevision?.(peer.server);
+      },
       revocations: this.#revocations,
       onViolation: (peer, reason) => this.#violation(peer?.server ?? "unknown", reason),
       // A peer that connects is up again, so its queued frames are sent without waiting for the back-off.

@@ -191,14 +191,14 @@ export async function up(
     },
     interrupted,
     options,
-  )) as Launched | { readonly joined: JoinedStatus };
+  )) as Launched | { readonly joined: JoinedStatus; readonly wasRunning: boolean };
   try {
     interrupted.throwIfAborted();
     if ("joined" in launched) presentJoined(launched.joined, options.json);
     else await presentStart(launched, options);
     interrupted.throwIfAborted();
   } catch (error) {
-    if ("wasRunning" in launched && launched.wasRunning) throw error;
+    if (launched.wasRunning) throw error;
     // The user has not seen the summary, and so does not know that the cluster is running.
     note("stopping what was started");
     await launch({ command: "down", data: options.data });

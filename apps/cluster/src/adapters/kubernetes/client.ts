@@ -105,6 +105,13 @@ export function connect(namespace: string): KubernetesApi {
     async labelPod(name, labels) {
       await answerOf(core.patchNamespacedPod({ ...own, name, body: { metadata: { labels } } }, merge), NOT_FOUND);
     },
+    async deletePod(name, uid) {
+      await answerOf(
+        core.deleteNamespacedPod({ namespace, name, body: { preconditions: { uid } } }),
+        NOT_FOUND,
+        CONFLICT,
+      );
+    },
     async deleteClaim(name) {
       await answerOf(core.deleteNamespacedPersistentVolumeClaim({ namespace, name }), NOT_FOUND);
     },

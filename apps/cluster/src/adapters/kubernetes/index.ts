@@ -46,6 +46,8 @@ export interface KubernetesApi {
   claim(name: string): Promise<ClaimState | undefined>;
   updateSecret(name: string, data: Readonly<Record<string, string>>): Promise<void>;
   labelPod(name: string, labels: Readonly<Record<string, string>>): Promise<void>;
+  /** Ignores the disruption budget. A successor with the same name is left alone. */
+  deletePod(name: string, uid: string): Promise<void>;
   deleteClaim(name: string): Promise<void>;
 }
 

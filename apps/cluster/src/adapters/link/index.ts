@@ -10,5 +10,6 @@ export {
   listenForLinks,
 } from "./link-server.ts";
 export { PeerLinks, type PeerLinksOptions } from "./peer-links.ts";
+export { revisionAt } from "./revision-probe.ts";
 export { Revocations } from "./revocations.ts";
 export { isLoopback, LINK_PROTOCOL, type LinkIdentity } from "./tls.ts";

@@ -7,7 +7,14 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { useScratch } from "../testing/scratch.test-support.ts";
 import { createTestAuthority, type TestAuthority, type TestIdentity } from "../testing/test-authority.ts";
 import { waitUntil } from "../testing/wait.ts";
-import { CONNECTIONS_PER_PEER_MAX, type LinkServer, listenForLinks, PeerLinks, Revocations } from "./index.ts";
+import {
+  CONNECTIONS_PER_PEER_MAX,
+  LINK_PROTOCOL,
+  type LinkServer,
+  listenForLinks,
+  PeerLinks,
+  Revocations,
+} from "./index.ts";
 
 const ADDRESS = "127.0.1.3";
 const scratch = useScratch();
@@ -50,6 +57,7 @@ function dialRaw(identity: TestIdentity | undefined, version: "TLSv1.2" | "TLSv1
     port: server.port,
     ...(identity === undefined ? {} : { cert: identity.certificatePem, key: identity.privateKeyPem }),
     ca: authority.certificatePem,
+    ALPNProtocols: [LINK_PROTOCOL],
     minVersion: version,
     maxVersion: version,
     checkServerIdentity: () => undefined,

@@ -18,10 +18,10 @@ import {
   ACKNOWLEDGED_PROTOCOL,
   closeAtExpiry,
   identifyPeer,
-  isOfOtherProtocol,
+  isOfOtherRevision,
   LINK_PROTOCOL,
   type LinkIdentity,
-  type NeedsProtocol,
+  NO_COMMON_REVISION,
   secureContextOptions,
 } from "./tls.ts";
 
@@ -49,7 +49,8 @@ export interface LinkServerOptions {
   readonly onViolation: (peer: PeerIdentity | undefined, reason: string) => void;
   readonly onPeerConnected?: (peer: PeerIdentity) => void;
   readonly onPeerDisconnected?: (peer: PeerIdentity) => void;
-  readonly needsProtocol?: NeedsProtocol;
+  /** The peer was refused for its protocol revision, which is no misbehaviour. */
+  readonly onOtherRevision?: (peer: PeerIdentity) => void;
   readonly revocations?: Revocations;
   /** Default 4 MiB. */
   readonly frameBytesMax?: number;
@@ -76,7 +77,7 @@ interface Connection {
 export async function listenForLinks(options: LinkServerOptions): Promise<LinkServer> {
   const server = createServer({
     ...secureContextOptions(options.identity),
-    ALPNProtocols: [ACKNOWLEDGED_PROTOCOL, LINK_PROTOCOL],
+    ALPNProtocols: [ACKNOWLEDGED_PROTOCOL, LINK_PROTOCOL, NO_COMMON_REVISION],
     requestCert: true,
     rejectUnauthorized: true,
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
@@ -178,8 +179,8 @@ export class LinkServer {
     const certificatePem = String(socket.getPeerX509Certificate());
     // A handshake is checked against the authorities that were trusted when it began.
     const isRetired = !this.#trusts(certificatePem);
-    // A server of another release is not misbehaving: an upgrade is about to replace one of the two.
-    if (isRetired || isOfOtherProtocol(socket, parsed.identity.component, this.#options.needsProtocol)) {
+    if (isRetired || isOfOtherRevision(socket)) {
+      if (!isRetired) this.#options.onOtherRevision?.(parsed.identity);
       socket.destroy();
       return;
     }

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
+import { connect as connectTls, createServer as createTlsServer } from "node:tls";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { useScratch } from "../testing/scratch.test-support.ts";
 import { createTestAuthority, type TestAuthority, type TestIdentity } from "../testing/test-authority.ts";
@@ -12,7 +13,9 @@ import {
   type PeerIdentity,
   PeerLinks,
   type PeerLinksOptions,
+  revisionAt,
 } from "./index.ts";
+import { NO_COMMON_REVISION, secureContextOptions } from "./tls.ts";
 
 const ADDRESS = "127.0.1.2";
 const scratch = useScratch();
@@ -74,6 +77,47 @@ async function links(options: Partial<PeerLinksOptions> = {}) {
   cleanUps.push(() => peers.close());
   return { peers, violations, events };
 }
+
+describe.each([[["redoubt/999", NO_COMMON_REVISION]], [[NO_COMMON_REVISION]], [undefined]])(
+  "a peer that offers the protocols %j",
+  (protocols) => {
+    const identityOf = async (...name: Parameters<TestAuthority["identity"]>) =>
+      withAuthority(await authority.identity(...name));
+    const offered = protocols && { ALPNProtocols: protocols };
+
+    it("is refused by name, without a violation, and none of its frames is read", async () => {
+      const refused: string[] = [];
+      const { server, frames, violations } = await listen({ onOtherRevision: (peer) => refused.push(peer.server) });
+      const own = secureContextOptions(await identityOf("node-agent", "node-2"));
+      const socket = connectTls({ host: ADDRESS, port: server.port, ...own, ...offered, rejectUnauthorized: false });
+      socket
+        .on("error", () => undefined)
+        .resume()
+        .write(Buffer.of(1, 0, 0, 0, 7));
+      await new Promise((resolve) => socket.once("close", resolve));
+      expect({ refused, frames, violations }).toEqual({ refused: ["node-2"], frames: [], violations: [] });
+    });
+
+    it("is sent nothing, and a probe tells it from a peer of this revision and from none", async () => {
+      const identity = await identityOf("state-replica", "state-replica-1");
+      const received: Buffer[] = [];
+      const other = createTlsServer({ ...secureContextOptions(identity), ...offered }, (socket) =>
+        socket.on("error", () => undefined).on("data", (bytes: Buffer) => received.push(bytes)),
+      );
+      await once(other.listen(0, ADDRESS), "listening");
+      const { port } = other.address() as AddressInfo;
+      const { peers, events, violations } = await links();
+      peers.setPeers(dialTo(port));
+      peers.send("state-replica-1", Buffer.from("unsent"));
+      await waitUntil(() => peers.statistics.dials > 1, "a second attempt");
+      expect({ received, events, violations }).toEqual({ received: [], events: [], violations: [] });
+      expect(await revisionAt({ address: ADDRESS, port }, identity)).toBe("other");
+      expect(await revisionAt({ address: ADDRESS, port: (await listen()).server.port }, identity)).toBe("same");
+      other.close();
+      expect(await revisionAt({ address: ADDRESS, port }, identity)).toBeUndefined();
+    });
+  },
+);
 
 describe("links between hosts", () => {
   it("replace a connection that drops everything silently, and keep one whose receiver is only paused", async () => {

@@ -14,9 +14,9 @@ import {
   ACKNOWLEDGED_PROTOCOL,
   closeAtExpiry,
   identifyPeer,
-  isOfOtherProtocol,
+  isOfOtherRevision,
   LINK_PROTOCOL,
-  type NeedsProtocol,
+  NO_COMMON_REVISION,
 } from "./tls.ts";
 
 const RETRY_DELAY_FIRST_MS = 20;
@@ -44,7 +44,6 @@ export interface SharedLinkState {
   readonly localAddress: string | undefined;
   readonly queueBytesMax: number;
   readonly pool: BlockPool;
-  readonly needsProtocol: NeedsProtocol | undefined;
   readonly stallTimeoutMs: (address: string) => number | undefined;
   readonly revocations: Revocations;
   /** Replaced when the process gets a new certificate. */
@@ -160,7 +159,11 @@ export class PeerLink {
       port,
       ...(localAddress === undefined ? {} : { localAddress }),
       secureContext,
-      ALPNProtocols: stallTimeoutMs === undefined ? [LINK_PROTOCOL] : [ACKNOWLEDGED_PROTOCOL, LINK_PROTOCOL],
+      ALPNProtocols: [
+        ...(stallTimeoutMs === undefined ? [] : [ACKNOWLEDGED_PROTOCOL]),
+        LINK_PROTOCOL,
+        NO_COMMON_REVISION,
+      ],
       rejectUnauthorized: true,
       // The certificate names a server, not a host; #verify checks it before anything is written.
       checkServerIdentity: () => undefined,
@@ -213,7 +216,7 @@ export class PeerLink {
     const { server } = this;
     const { component } = this.#address;
     if (parsed.ok && parsed.identity.server === server && parsed.identity.component === component) {
-      if (isOfOtherProtocol(socket, component, this.#shared.needsProtocol)) {
+      if (isOfOtherRevision(socket)) {
         socket.destroy();
         return undefined;
       }

@@ -12,7 +12,7 @@ import { DEFAULT_FRAME_BYTES_MAX } from "./frames.ts";
 import { type PeerAddress, PeerLink, type SharedLinkState } from "./peer-link.ts";
 import { Revocations } from "./revocations.ts";
 import { BlockPool } from "./send-queue.ts";
-import { isLoopback, type LinkIdentity, type NeedsProtocol, secureContextOptions } from "./tls.ts";
+import { isLoopback, type LinkIdentity, secureContextOptions } from "./tls.ts";
 
 export const DEFAULT_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 const CLOSE_GRACE_MS = 500;
@@ -22,7 +22,6 @@ export interface PeerLinksOptions {
   readonly identity: LinkIdentity;
   /** The source address of connections: that of this node. */
   readonly localAddress?: string;
-  readonly needsProtocol?: NeedsProtocol;
   readonly revocations?: Revocations;
   /** Bytes that may wait for one peer, default 8 MiB; beyond it the oldest frames are dropped. */
   readonly queueBytesMax?: number;
@@ -72,7 +71,6 @@ export class PeerLinks {
       localAddress: options.localAddress,
       queueBytesMax: options.queueBytesMax ?? DEFAULT_QUEUE_BYTES_MAX,
       pool: new BlockPool(),
-      needsProtocol: options.needsProtocol,
       stallTimeoutMs: (address) => options.stallTimeoutMs ?? (isLoopback(address) ? undefined : STALL_TIMEOUT_MS),
       revocations,
       secureContext: createSecureContext(secureContextOptions(options.identity)),

@@ -4,6 +4,7 @@
  */
 import { constants } from "node:crypto";
 import type { SecureContextOptions, TLSSocket } from "node:tls";
+import { PROTOCOL_REVISION } from "@redoubt/shared";
 import { type ParsedIdentity, parsePeerIdentity } from "../certificates/index.ts";
 import type { Revocations } from "./revocations.ts";
 
@@ -50,16 +51,19 @@ export function closeAtExpiry(expiresAtMs: number, close: () => void): () => voi
   return () => clearTimeout(timer);
 }
 
-/** Negotiated by ALPN. A release that changes what the servers of the request path send each other has a new one. */
-export const LINK_PROTOCOL = "redoubt/2";
+/** Negotiated by ALPN. */
+export const LINK_PROTOCOL = `redoubt/${PROTOCOL_REVISION}`;
 
 /** The same protocol with acknowledgements, which a sender asks for on links between hosts. */
 export const ACKNOWLEDGED_PROTOCOL = `${LINK_PROTOCOL}+ack`;
 
+/**
+ * Every revision offers this last, and sends nothing under it. Without a common protocol the handshake would fail like an
+ * attack, before either side knows whom it refuses.
+ */
+export const NO_COMMON_REVISION = "redoubt/2";
+
 export const isLoopback = (address: string): boolean => /^(127(\.\d+){3}|::1|localhost)$/.test(address);
 
-/** Whether a peer of this component must speak {@link LINK_PROTOCOL}. Earlier releases name no protocol. */
-export type NeedsProtocol = (component: string) => boolean;
-
-export const isOfOtherProtocol = (socket: TLSSocket, component: string, needs: NeedsProtocol | undefined): boolean =>
-  socket.alpnProtocol !== LINK_PROTOCOL && socket.alpnProtocol !== ACKNOWLEDGED_PROTOCOL && needs?.(component) === true;
+export const isOfOtherRevision = ({ alpnProtocol }: TLSSocket): boolean =>
+  alpnProtocol !== LINK_PROTOCOL && alpnProtocol !== ACKNOWLEDGED_PROTOCOL;

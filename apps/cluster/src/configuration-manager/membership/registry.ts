@@ -3,17 +3,18 @@
  * only observes and notifies; it issues no commands.
  */
 import { type EndedProcess, endedBetween, judgeServer, ObserverClock, type ServerComponent } from "@redoubt/protocol";
-import type {
-  AttemptReport,
-  HealthReportMessage,
-  LimitWarning,
-  PolicyReport,
-  NodeState,
-  ServerCondition,
-  ServerHealthMessage,
-  ServerName,
-  ServerReport,
-  ServerState,
+import {
+  type AttemptReport,
+  type HealthReportMessage,
+  type LimitWarning,
+  type PolicyReport,
+  type NodeState,
+  otherRevisionText,
+  type ServerCondition,
+  type ServerHealthMessage,
+  type ServerName,
+  type ServerReport,
+  type ServerState,
 } from "@redoubt/shared";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { inStep } from "../../runtime/in-step.ts";
@@ -197,6 +198,7 @@ export class Registry {
     node.heartbeats.beat(node.lastReportAt);
     node.pid = message.pid;
     node.version = message.version;
+    node.isOfOtherRevision = false;
     node.startedAt = message.startedAt ?? null;
     node.sequence = message.sequence;
     node.membershipVersion = message.membershipVersion;
@@ -226,6 +228,12 @@ export class Registry {
     this.#judge(view);
   }
 
+  /** Servers are of their agent's release, so only the names of nodes count. */
+  noteOtherRevision(peer: string): void {
+    const node = this.#nodes.get(peer);
+    if (node) node.isOfOtherRevision = true;
+  }
+
   /** A discarded process no longer counts as live, whatever it reports. */
   noteDiscarded(server: ServerName): void {
     const view = this.#servers.get(server);
@@ -253,7 +261,8 @@ export class Registry {
         serversSilentMs: now - Math.max(...heard.map(({ healthAtMs }) => healthAtMs)),
         hasAgentReported: this.#hasHeardAnAgent,
       });
-      if (verdict) this.#enterNode(node, verdict.state, verdict.cause);
+      if (verdict)
+        this.#enterNode(node, verdict.state, node.isOfOtherRevision ? otherRevisionText("it") : verdict.cause);
     }
     for (const view of this.#servers.values()) this.#judge(view);
   }

@@ -25,6 +25,8 @@ export interface NodeView {
   sequence?: number | undefined;
   /** Of Redoubt, as its agent last reported. */
   version?: string | undefined;
+  /** Its agent was refused for its protocol revision, and has not reported since. */
+  isOfOtherRevision?: boolean;
   membershipVersion: number;
   lastReportAt: number | null;
   /** How far its clock was ahead of the manager's at that report. */

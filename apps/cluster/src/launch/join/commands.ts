@@ -1,4 +1,4 @@
-/** `redoubt join`, and `redoubt up` in a joined folder. A start that fails stops what it has started. */
+/** `redoubt join`, and `redoubt up` in a joined folder. A start that fails stops what it has started, unless it is an upgrade. */
 import { setTimeout as pause } from "node:timers/promises";
 import { shellWord } from "@redoubt/shared";
 import { describeBuild, settleBuild } from "../../adapters/postgres/index.ts";
@@ -9,11 +9,13 @@ import { type NodeFile, readNodeFile, writeNodeFile } from "../../runtime/config
 import { writeFlagsFile } from "../../runtime/configuration/setting-changes.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { INVITATION, JoinRefusal, parseJoinToken } from "../../runtime/joining/protocol.ts";
+import { ranOtherRevision } from "../build.ts";
 import { checkJoinedPorts, checkOwnAddress } from "../check-ports.ts";
 import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
 import { lockFolder } from "../folder-lock.ts";
 import type { LaunchOptions } from "../options.ts";
 import { warnAboutNode } from "../readiness/node-support.ts";
+import { awaitFirstReplies, stopOtherRevision } from "../restart-together.ts";
 import { requireSeparation } from "../separation.ts";
 import { endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
 import { checkFreeSpace, startFailureCause } from "../start-failure.ts";
@@ -46,12 +48,11 @@ export async function join(command: HostCommand, manager: string, given: unknown
   const token = text === undefined ? undefined : parseJoinToken(text);
   const pin = token?.pin ?? (text === undefined ? before?.pin : undefined);
   if (pin === undefined) throw new UsageError("--token-file: expected a file with a token from redoubt node invite");
-  return whileStopped(command, async () => {
-    await checkOwnAddress(addresses.bind);
+  return whileStopped(command, { bind: addresses.bind, mayUpgrade: false }, async () => {
     const credential = token && { method: INVITATION, secret: token.secret };
     const node = await joinCluster({ data, manager, pin, credential, ...addresses, signal: interrupted });
     print(`the manager has admitted this host as ${node.name}`);
-    return start(command, node, true);
+    return start(command, node, "join");
   });
 }
 
@@ -69,14 +70,16 @@ export function upJoined(command: HostCommand, options: LaunchOptions) {
       `${data} is a joined host without the role manager, so it cannot change ${Object.keys(settings).join(", ")}; run redoubt config set on a manager's host`,
     );
   checkFlags(options);
-  return whileStopped(command, async () => {
+  const known = readNodeFile(data) as NodeFile;
+  const { address, bind } = addressesOf(known, options.host) ?? known;
+  const mayUpgrade = address === known.address && bind === known.bind;
+  return whileStopped(command, { bind, mayUpgrade }, async (wasRunning) => {
     const before = readNodeFile(data) as NodeFile;
     if (before.isRemoved)
       throw new RefusedError(
         `${before.name} was removed from the cluster; to add this host again, join with a new token and an empty data folder`,
       );
     const node = { ...before, ...addressesOf(before, options.host), dataFormat: DATA_FORMAT };
-    await checkOwnAddress(node.bind);
     const announce = () => askManager(data, node, options.host.address === undefined ? undefined : node.address, true);
     if (node.address !== before.address) await retried(announce, MANAGER_LIMIT_MS, interrupted);
     else
@@ -86,31 +89,44 @@ export function upJoined(command: HostCommand, options: LaunchOptions) {
       });
     writeNodeFile(data, node);
     writeFlagsFile(data, { flags: settings, isSettled });
-    return start(command, node, false);
+    return { ...(await start(command, node, wasRunning ? "upgrade" : "up")), wasRunning };
   });
 }
 
-async function whileStopped<Result>({ data, print }: HostCommand, work: () => Promise<Result>): Promise<Result> {
+/** A host that runs is refused, unless it may be upgraded and runs another protocol revision. */
+async function whileStopped<Result>(
+  command: HostCommand,
+  { bind, mayUpgrade }: { readonly bind: string; readonly mayUpgrade: boolean },
+  work: (wasRunning: boolean) => Promise<Result>,
+): Promise<Result> {
+  const { data, print } = command;
   readSeparationSetting();
   const unlock = await lockFolder(data, "up", print);
   try {
     const [agent] = runningAgents(data);
-    if (agent)
+    if (agent && !(mayUpgrade && ranOtherRevision(data)))
       throw new RefusedError(
         `${data} is running already (${agent.name}, pid ${agent.pid}); stop it with: redoubt down --data ${shellWord(data)} (see docs/operate/upgrades.md#procedure)`,
       );
     for (const migration of migrationsOf(readNodeFile(data)?.dataFormat ?? DATA_FORMAT)) print(migration);
     checkFreeSpace(data, false);
-    await endDeadCluster(data, print);
+    if (!agent) await endDeadCluster(data, print);
     await requireSeparation(data);
-    return await work();
+    await checkOwnAddress(bind);
+    await stopOtherRevision(command);
+    return await work(agent !== undefined);
   } finally {
     unlock();
   }
 }
 
-async function start(command: HostCommand, node: NodeFile, needsManager: boolean): Promise<{ joined: JoinedStatus }> {
+async function start(
+  command: HostCommand,
+  node: NodeFile,
+  occasion: "join" | "up" | "upgrade",
+): Promise<{ joined: JoinedStatus }> {
   const { data, logLevel, print, interrupted } = command;
+  const [needsManager, isUpgrade] = [occasion === "join", occasion === "upgrade"];
   await checkJoinedPorts(node);
   if (node.roles.includes("state-master")) {
     const { choice } = readPostgresEnvironment();
@@ -120,13 +136,16 @@ async function start(command: HostCommand, node: NodeFile, needsManager: boolean
   const startedAt = Date.now();
   try {
     print(`starting the agent of ${node.name}`);
-    await startDetached(data, [keeperStart(joinedAgentStart(data, node, logLevel))], interrupted);
-    const joined = await awaitLinks(command, node, needsManager);
+    const signal = isUpgrade ? new AbortController().signal : interrupted;
+    await startDetached(data, [keeperStart(joinedAgentStart(data, node, logLevel))], signal);
+    if (isUpgrade && node.roles.includes("configuration-manager")) await awaitFirstReplies(command, node.portBase);
+    const joined = await awaitLinks(command, node, needsManager, isUpgrade ? LINK_LIMIT_MS : MANAGER_LIMIT_MS);
     if (joined.problem !== null) print(`warning: ${joined.problem}; the agent keeps trying`);
     if (!needsManager) await awaitFlags(data, print, interrupted);
     warnAboutNode(print);
     return { joined };
   } catch (error) {
+    if (isUpgrade) throw error;
     const cause = interrupted.aborted || error instanceof UsageError ? undefined : startFailureCause(data, startedAt);
     print("stopping what was started");
     await stopCluster(data);
@@ -134,7 +153,12 @@ async function start(command: HostCommand, node: NodeFile, needsManager: boolean
   }
 }
 
-async function awaitLinks({ data, interrupted }: HostCommand, node: NodeFile, needsManager: boolean) {
+async function awaitLinks(
+  { data, interrupted }: HostCommand,
+  node: NodeFile,
+  needsManager: boolean,
+  managerLimitMs: number,
+) {
   for (let usedMs = 0, polledAtMs = performance.now(); ; await pause(POLL_MS)) {
     interrupted.throwIfAborted();
     const status = await joinedStatus(data, node);
@@ -142,7 +166,7 @@ async function awaitLinks({ data, interrupted }: HostCommand, node: NodeFile, ne
     usedMs += timeoutUsed(performance.now() - polledAtMs, processorPressure());
     polledAtMs = performance.now();
     const isRunning = !needsManager && status.agentPid !== null && !status.isRemoved;
-    if (isRunning && usedMs > (status.manager === null ? MANAGER_LIMIT_MS : LINK_LIMIT_MS)) return status;
+    if (isRunning && usedMs > (status.manager === null ? managerLimitMs : LINK_LIMIT_MS)) return status;
     if (status.isRemoved) throw new RefusedError(status.problem);
     if (usedMs > LINK_LIMIT_MS)
       throw new RefusedError(`${status.problem}. The node stays admitted: run redoubt join again, without a token`);

@@ -46,6 +46,7 @@ export class Probes {
   /** The manager has seen this pod's token, which names its Kubernetes node. */
   #isIntroduced = false;
   #hasConsole = false;
+  #isWaiting = false;
 
   constructor(settings: PodSettings) {
     this.#settings = settings;
@@ -62,12 +63,21 @@ export class Probes {
     await once(server.listen(ports.podProbes, "0.0.0.0"), "listening");
   }
 
+  /** Counts as ready, without a server, while the wait lasts. */
+  async readyDuring(wait: Promise<void>): Promise<void> {
+    this.#isWaiting = true;
+    await wait.finally(() => {
+      this.#isWaiting = false;
+    });
+  }
+
   get #process(): string | undefined {
     const report = this.#reports.read().get(this.#settings.pod.server);
     return report?.state === "running" ? report.incarnation : undefined;
   }
 
   async #problem(): Promise<string | undefined> {
+    if (this.#isWaiting) return undefined;
     const { server, component } = this.#settings.pod;
     const process = this.#process;
     if (process === undefined) return `${server} is not running`;

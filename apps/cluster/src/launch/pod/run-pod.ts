@@ -13,6 +13,7 @@ import { dataLayout } from "../../runtime/data-layout.ts";
 import { trustedPins } from "../../runtime/identity-files.ts";
 import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
 import { warnAboutNode } from "../readiness/node-support.ts";
+import { awaitOtherManagers } from "../restart-together.ts";
 import { allowUnseparated } from "../separation.ts";
 import { agentStarts, endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
 import { LogOutput } from "./log-output.ts";
@@ -76,6 +77,9 @@ export async function runPod(print: Print, signal: AbortSignal): Promise<void> {
   const probes = new Probes(settings);
   await probes.listen();
   const logs = new LogOutput(dataLayout(data).logs, (lines) => process.stdout.write(lines));
+  // The wait ends only if Kubernetes goes on to replace the other managers.
+  if (pod.component === "configuration-manager")
+    await probes.readyDuring(awaitOtherManagers({ data, print, interrupted: signal }));
   const stored = readNodeFile(data) ?? readClusterFile(data);
   for (const migration of migrationsOf(stored?.dataFormat ?? DATA_FORMAT)) print(migration);
   await endDeadCluster(data, print);

@@ -4,7 +4,6 @@ import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { RefusedError } from "../../runtime/command-errors.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 
-export const EARLIER_RELEASE = "the process was started by an earlier release";
 /** An agent's report has room for 200 characters, so the reason goes to its log. */
 export const NOT_SEPARATED_CAUSE =
   "it cannot be separated; the node's log says why. Install bubblewrap, or start its host with --allow-unseparated";

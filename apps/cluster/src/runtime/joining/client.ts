@@ -2,6 +2,7 @@
 import { createPublicKey, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect, type TLSSocket } from "node:tls";
+import { otherRevisionText } from "@redoubt/shared";
 import {
   authorityPin,
   generateLinkKeyPair,
@@ -107,6 +108,7 @@ async function exchange(manager: Endpoint, checkIn: CheckIn): Promise<CheckedIn>
     socket.write(`${JSON.stringify(request)}\n`);
     const reply = joinReplySchema.parse(await readJsonLine(socket, REPLY_BYTES_MAX));
     if (!reply.ok) throw new JoinRefusal(reply.message, reply.code);
+    if (reply.protocol !== LINK_PROTOCOL) throw new JoinRefusal(otherRevisionText("the active manager"));
     return { ...reply, privateKeyPem };
   } catch (error) {
     if (error instanceof JoinRefusal) throw error;

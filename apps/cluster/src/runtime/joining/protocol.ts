@@ -46,6 +46,7 @@ export type JoinRequest = z.infer<typeof joinRequestSchema>;
 
 const welcomeSchema = z.object({
   ok: z.literal(true),
+  protocol: z.string().optional(),
   cluster: z.string(),
   portBase: z.number().int(),
   node: z.object({

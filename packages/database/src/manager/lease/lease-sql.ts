@@ -34,7 +34,7 @@ END $$`;
  * off, they would hold their locks for hours.
  */
 const ACQUIRE = `
-CREATE OR REPLACE FUNCTION redoubt_acquire_lease(claimant text, host text, lasts interval, delay interval)
+CREATE OR REPLACE FUNCTION redoubt_acquire_lease(claimant text, host text, lasts interval, delay interval, revision int)
 RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
   former "ManagerLease";
@@ -43,6 +43,9 @@ DECLARE
 BEGIN
   IF NOT pg_try_advisory_xact_lock(${LEASE_LOCK}) THEN RETURN NULL; END IF;
   SELECT * INTO former FROM "ManagerLease" ORDER BY epoch DESC LIMIT 1;
+  IF former."protocolRevision" > revision THEN
+    RAISE EXCEPTION 'a manager of a later protocol revision has used this database; upgrade this host';
+  END IF;
   IF former."expiresAt" + delay > clock_timestamp() THEN RETURN NULL; END IF;
   PERFORM pg_terminate_backend(pid) FROM pg_stat_activity
     WHERE datname = current_database() AND usename = session_user AND xact_start IS NOT NULL
@@ -61,8 +64,8 @@ BEGIN
       FOR EACH STATEMENT EXECUTE FUNCTION redoubt_fence()', unfenced);
   END LOOP;
   granted := greatest(former.epoch + 1, (extract(epoch FROM clock_timestamp()) * 1000)::bigint);
-  INSERT INTO "ManagerLease" (epoch, server, node, "acquiredAt", "expiresAt")
-    VALUES (granted, claimant, host, clock_timestamp(), clock_timestamp() + lasts);
+  INSERT INTO "ManagerLease" (epoch, server, node, "acquiredAt", "expiresAt", "protocolRevision")
+    VALUES (granted, claimant, host, clock_timestamp(), clock_timestamp() + lasts, revision);
   RETURN granted;
 END $$`;
 

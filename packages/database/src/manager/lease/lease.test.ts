@@ -59,6 +59,17 @@ test("a renewal that takes five seconds still counts", async () => {
   expect(await renewal).toBeDefined();
 });
 
+test("no manager of an earlier protocol revision gets the lease", async () => {
+  await leases.release(await acquire("a"));
+  const client = await connect(url);
+  await expect(client.query("SELECT redoubt_acquire_lease('b', 'node', '1 h', '0 s', 4)")).rejects.toThrow(
+    "upgrade this host",
+  );
+  const withoutRevision = `INSERT INTO "ManagerLease" (epoch, server, node, "acquiredAt", "expiresAt")
+    VALUES (1, 'b', 'node', now(), now())`;
+  await expect(client.query(withoutRevision)).rejects.toThrow("protocolRevision");
+});
+
 test("a manager's writes to any table are refused once its lease is over", async () => {
   const epoch = await acquire("a");
   const store = openManagerStore(fencedUrl(url, epoch));

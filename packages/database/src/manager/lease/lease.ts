@@ -2,6 +2,7 @@
  * The lease that makes one of several hosts' managers the active one, and the state that is handed from one to the next
  * (ADR 0040). Only the database's clock is used. Every query has a timeout, because a partition sends no reset.
  */
+import { PROTOCOL_REVISION } from "@redoubt/shared";
 import pg from "pg";
 import { Pool } from "../../connection.ts";
 import { APPLICATION_PREFIX, INSTALL_ROUTINES } from "./lease-sql.ts";
@@ -57,7 +58,7 @@ export class LeaseStore {
     const [row] = await this.#run<{ granted: string | null; holder: string | null }>(
       `UPDATE "ManagerLease" SET "backupReadyAt" = clock_timestamp()
          WHERE epoch = ${NEWEST} AND ${reachesMajority} AND "expiresAt" > clock_timestamp();
-       SELECT redoubt_acquire_lease(${claimant}, ${host}, ${interval(lastsMs)}, ${delay}) AS granted,
+       SELECT redoubt_acquire_lease(${claimant}, ${host}, ${interval(lastsMs)}, ${delay}, ${PROTOCOL_REVISION}) AS granted,
          (SELECT server FROM "ManagerLease" WHERE epoch = ${NEWEST} AND "expiresAt" > clock_timestamp()) AS holder`,
     );
     return row?.granted

@@ -2,10 +2,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { openKubernetesApi } from "../../../adapters/kubernetes/index.ts";
+import { revisionAt } from "../../../adapters/link/index.ts";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import { SERVICE_ACCOUNT } from "../../../runtime/configuration/helm-release.ts";
 import { portsOf } from "../../../runtime/ports.ts";
-import type { ServerProcess } from "../../../runtime/server-process.ts";
+import { readLinkIdentity, type ServerProcess } from "../../../runtime/server-process.ts";
 import type { Registry } from "../../membership/registry.ts";
 import { isAnyAdvancing, recoveriesOf } from "../../membership/server-tasks.ts";
 import type { Joining } from "../nodes/joining.ts";
@@ -35,6 +36,11 @@ export function podsOf(parts: Parts): Pods | undefined {
   const rollout = new Rollout({
     ...common,
     isReady: async (pod) => (await readyProcessOf(parts, pod)) !== undefined,
+    isOfOtherRevision: async (pod) => {
+      const agent = nodes.get(pod);
+      const identity = readLinkIdentity(server.layout.tls(server.environment.node, server.environment.server));
+      return agent !== undefined && (await revisionAt(agent, identity)) === "other";
+    },
     isRecovering: (component) => isAnyAdvancing(recoveriesOf(parts.registry.of(component))),
   });
   return new Pods({

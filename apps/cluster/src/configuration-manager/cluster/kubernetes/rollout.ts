@@ -1,6 +1,7 @@
 /**
  * Replaces the pods that `helm upgrade` has outdated, one per component at a time, and only while the component's other
  * pods are ready. It uses evictions, so the disruption budget also counts a drain that runs at the same time.
+ * Pods of another protocol revision cannot work with their successors, so they are all deleted at once.
  */
 import { SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared";
 import type { KubernetesApi, PodState } from "../../../adapters/kubernetes/index.ts";
@@ -22,11 +23,12 @@ export const ROLLOUT: ProblemKind = {
 
 export interface RolloutParts {
   readonly release: HelmRelease;
-  readonly api: Pick<KubernetesApi, "statefulSet" | "pod" | "evictPod">;
+  readonly api: Pick<KubernetesApi, "statefulSet" | "pod" | "evictPod" | "deletePod">;
   readonly membership: Pick<Membership, "of">;
   readonly log: { info(details: object, message: string): void };
   /** The manager's own view, which the kubelet's probe follows only after some seconds. */
   readonly isReady: (pod: string) => Promise<boolean>;
+  readonly isOfOtherRevision: (pod: string) => Promise<boolean>;
   /** A server of the component is making progress with its journal or its copy of the data. */
   readonly isRecovering: (component: ServerComponent) => boolean;
 }
@@ -67,6 +69,7 @@ export class Rollout implements UpkeepTask {
     if (managers && !managers.isUpdated) return this.#wait(MANAGER, await this.#membersOf(MANAGER), nowMs);
     this.#waitingSinceMs.delete(MANAGER);
     const others = SERVER_COMPONENTS.filter((each) => each !== MANAGER && membership.of(each).length > 0);
+    if (await this.#deleteOtherRevision(others)) return [];
     const problems: string[] = [];
     for (const component of others) problems.push(...(await this.#advance(component, nowMs)));
     return problems;
@@ -76,7 +79,6 @@ export class Rollout implements UpkeepTask {
     const { api, release, log } = this.#parts;
     const set = await api.statefulSet(statefulSetOf(release, component));
     if (set?.revision !== undefined && !set.isUpdated) {
-      if (component === "state-replica" && !(await this.#areMastersUpdated())) return [];
       const members = await this.#membersOf(component);
       const next = nextOf(members, set.revision);
       if (!next?.pod || !(await api.evictPod(next.name, next.pod.uid))) return this.#wait(component, members, nowMs);
@@ -86,10 +88,24 @@ export class Rollout implements UpkeepTask {
     return [];
   }
 
-  /** Masters of an earlier release cannot admit a replica of this one. Their own wait raises the incident. */
-  async #areMastersUpdated(): Promise<boolean> {
-    const { api, release } = this.#parts;
-    return (await api.statefulSet(statefulSetOf(release, "state-master")))?.isUpdated ?? true;
+  /** Only outdated pods count: one that the chart still wants would come back as it is. False if there was none. */
+  async #deleteOtherRevision(components: readonly ServerComponent[]): Promise<boolean> {
+    const { api, release, membership, log, isOfOtherRevision } = this.#parts;
+    const deleteOf = async (component: ServerComponent): Promise<boolean[]> => {
+      const set = await api.statefulSet(statefulSetOf(release, component));
+      if (set?.revision === undefined || set.isUpdated) return [];
+      return Promise.all(
+        membership.of(component).map(async ({ node: name }) => {
+          const pod = await api.pod(name);
+          if (!pod || pod.revision === set.revision || pod.state === "terminating") return false;
+          if (!(await isOfOtherRevision(name))) return false;
+          await api.deletePod(name, pod.uid);
+          log.info({ pod: name }, "deleted a pod of another protocol revision");
+          return true;
+        }),
+      );
+    };
+    return (await Promise.all(components.map(deleteOf))).flat().includes(true);
   }
 
   #membersOf(component: ServerComponent): Promise<Member[]> {

@@ -18,10 +18,10 @@ beforeEach(() => {
 });
 
 describe("an upgrade", () => {
-  /** Each pod is "REVISION STATE". A `lagging` pod is ready for the kubelet, but not for the manager. */
+  /** Each pod is "REVISION STATE". A `lagging` pod is ready for the kubelet, but not for the manager. A third word marks another protocol revision. */
   function rolloutOf(
     pods: string[],
-    { areManagersUpdated = true, areMastersUpdated = true, isAllowed = true, isRecovering = false } = {},
+    { areManagersUpdated = true, isAllowed = true, isRecovering = false } = {},
   ): Rollout {
     const wordsOf = (name: string) => pods[Number(name.at(-1)) - 1]?.split(" ") ?? [];
     return new Rollout({
@@ -29,11 +29,12 @@ describe("an upgrade", () => {
       membership,
       log,
       isReady: async (name) => wordsOf(name)[1] === "ready",
+      isOfOtherRevision: async (name) => wordsOf(name)[2] === "foreign",
       isRecovering: () => isRecovering,
       api: {
         statefulSet: async (name) => ({
           revision: "new",
-          isUpdated: (name === "r-manager" && areManagersUpdated) || (name === "r-master" && areMastersUpdated),
+          isUpdated: name === "r-manager" && areManagersUpdated,
           storage: undefined,
         }),
         pod: async (name) => {
@@ -41,6 +42,7 @@ describe("an upgrade", () => {
           return state ? ({ uid: name, revision, state: state.replace("lagging", "ready") } as PodState) : undefined;
         },
         evictPod: async (name) => isAllowed && calls.push(name) > 0,
+        deletePod: async (name) => void calls.push(`delete ${name}`),
       },
     });
   }
@@ -61,9 +63,16 @@ describe("an upgrade", () => {
     expect(calls).toEqual(evicted);
   });
 
-  test("replaces no replica before the masters", async () => {
-    await rolloutOf(["old ready", "old ready", "old ready"], { areMastersUpdated: false }).step(0);
-    expect(calls).toEqual([]);
+  test.each([
+    [
+      ["old ready foreign", "old unready foreign", "old ready foreign"],
+      [1, 2, 3],
+    ],
+    [["old ready", "old terminating foreign", "old ready foreign"], [3]],
+    [["new ready foreign", "new ready", "new ready"], []],
+  ])("across protocol revisions, with the pods %j, deletes %j at once", async (pods, deleted) => {
+    await rolloutOf(pods).step(0);
+    expect(calls.sort()).toEqual(deleted.map((number) => `delete r-replica-${number}`));
   });
 
   test("waits without a limit for a pod that makes progress", async () => {
@@ -73,7 +82,7 @@ describe("an upgrade", () => {
   });
 
   test("replaces nothing before the managers", async () => {
-    await rolloutOf(["old ready", "old ready", "old ready"], { areManagersUpdated: false }).step(0);
+    await rolloutOf(["old ready", "old ready", "old ready foreign"], { areManagersUpdated: false }).step(0);
     expect(calls).toEqual([]);
   });
 

@@ -1,6 +1,5 @@
 /** Decides which node a request on the join port comes from, and records new nodes. Each decision is audited first. */
 import { nodeNameProblem, type NodeRecord, shortRoles } from "@redoubt/shared";
-import { LINK_PROTOCOL } from "../../../adapters/link/index.ts";
 import { isLoopback } from "../../../runtime/joining/addresses.ts";
 import { howToReturn, INVITATION, JoinRefusal, type JoinRequest } from "../../../runtime/joining/protocol.ts";
 import { serialQueue } from "../../../runtime/async/promises.ts";
@@ -150,8 +149,6 @@ export class Admissions {
       throw new JoinRefusal(`the cluster already has a node ${name}`);
     if (!admission.replacesKey) this.#byKey(key);
     if (!before && nodes.all.length >= NODES_MAX) throw new JoinRefusal(`a cluster has at most ${NODES_MAX} nodes`);
-    if (!before && request.protocol !== LINK_PROTOCOL)
-      throw new JoinRefusal("this host has another version of Redoubt than the cluster; install the same version");
     if (address === undefined) throw new JoinRefusal("address: expected, for a new node");
     const others = nodes.all.filter((node) => node.name !== name);
     const twin = others.find((node) => node.address === address || node.key === key);

@@ -1,10 +1,17 @@
 /** How nodes enter and leave the cluster: invitations, the join port, and revocation (docs/operate/hosts.md). */
 import { existsSync, readFileSync } from "node:fs";
 import { NODE_REMOVED } from "@redoubt/protocol";
-import { DEFAULT_NODE_ROLES, DEFAULT_NODE_SLOTS, type NodeRecord, type NodeState } from "@redoubt/shared";
+import {
+  DEFAULT_NODE_ROLES,
+  DEFAULT_NODE_SLOTS,
+  type NodeRecord,
+  type NodeState,
+  otherRevisionText,
+} from "@redoubt/shared";
 import { authorityPin } from "../../../adapters/certificates/index.ts";
 import { parseLinkPublicKey } from "../../../adapters/certificates/keys.ts";
 import { publicMembershipKeys } from "../../../adapters/certificates/staged-secrets.ts";
+import { LINK_PROTOCOL } from "../../../adapters/link/index.ts";
 import { secondManagerHostProblem } from "../../../runtime/databases.ts";
 import { endpointText } from "../../../runtime/joining/addresses.ts";
 import { publicNodeKey } from "../../../runtime/joining/client.ts";
@@ -273,6 +280,7 @@ export class Joining {
 
   async #answer(request: JoinRequest, from: string): Promise<Welcome> {
     const { server, cluster, membership, registry } = this.#parts;
+    if (request.protocol !== LINK_PROTOCOL) throw new JoinRefusal(otherRevisionText("this host"));
     try {
       parseLinkPublicKey(request.linkKey);
     } catch {
@@ -286,6 +294,7 @@ export class Joining {
     await this.#memory.saved();
     return {
       ok: true,
+      protocol: LINK_PROTOCOL,
       cluster: cluster.name,
       portBase: cluster.portBase,
       node: { name, address, roles: [...roles], domain },

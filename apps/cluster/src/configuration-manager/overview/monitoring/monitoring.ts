@@ -1,7 +1,7 @@
 /** Connects the service monitor, the resource checks and the outside heartbeat to the rest of the manager. */
 import { existsSync } from "node:fs";
 import { requiredEdits } from "@redoubt/application";
-import type { ServerCondition, ServerName } from "@redoubt/shared";
+import { otherRevisionText, type ServerCondition, type ServerName } from "@redoubt/shared";
 import { tryOr } from "../../../adapters/try-or.ts";
 import { inStep } from "../../../runtime/in-step.ts";
 import type { Alerts } from "../../alerts/delivery/alerts.ts";
@@ -121,7 +121,16 @@ export class Monitoring {
 
   get #findings(): HealthFinding[] {
     const ofLayout = [...strandedFindings(this.#parts), ...domainFindings(this.#parts)];
-    return [...this.#resources.findings, ...this.#parts.convictions.findings, ...ofLayout];
+    const refused = this.#parts.registry.nodes
+      .filter(({ isOfOtherRevision }) => isOfOtherRevision)
+      .map(
+        ({ name }): HealthFinding => ({
+          level: "degraded",
+          title: `${name} is refused`,
+          detail: otherRevisionText("it"),
+        }),
+      );
+    return [...refused, ...this.#resources.findings, ...this.#parts.convictions.findings, ...ofLayout];
   }
 
   get health(): ClusterHealth {
