@@ -98,8 +98,8 @@ export class ClientListener implements ClientApiPorts {
     return this.#primary ? !this.isSuspended && this.#primary.isReady() : (this.#relay?.isReady ?? false);
   }
 
-  useRelay(asBackup: RelayClient, asPrimary: RelayServer): void {
-    this.#relay = asBackup;
+  useRelay(asStandby: RelayClient, asPrimary: RelayServer): void {
+    this.#relay = asStandby;
     this.#relayed = asPrimary;
   }
 

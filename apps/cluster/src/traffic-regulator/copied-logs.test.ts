@@ -8,7 +8,7 @@ import { recordCodec } from "../runtime/record-codec.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import { CopiedLogs } from "./copied-logs.ts";
 
-test("records that arrive while a backup shuts down reach neither its closed journal nor its core", async () => {
+test("records that arrive while a standby shuts down reach neither its closed journal nor its core", async () => {
   const folder = mkdtempSync(join(tmpdir(), "redoubt-copied-logs-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const stops: (() => Promise<void>)[] = [];

@@ -15,7 +15,7 @@ import { Driver, type OwnEffect } from "../runtime/driver.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { HealthPart, ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { journalCounters, openServerJournal } from "../server-base/component.ts";
-import type { Takeover } from "./backup.ts";
+import type { Takeover } from "./standby.ts";
 import { checkpointOptions } from "./checkpoint-options.ts";
 import type { ClientListener } from "./client-listener.ts";
 import { step } from "./copied-logs.ts";

@@ -45,7 +45,7 @@ function listenerAt(clientPort: number, trustedProxies: string[]): ClientListene
 /** A standby's listener in front of a primary whose core answers every operation except `hang`. */
 async function regulators(trustedProxies: string[] = []) {
   const port = await freePort();
-  const [backup, primary] = [listenerAt(port, trustedProxies), listenerAt(0, [])];
+  const [standby, primary] = [listenerAt(port, trustedProxies), listenerAt(0, [])];
   const admitted: AdmitRequest[] = [];
   const abandoned: string[] = [];
   const send = (_to: string, sent: RelayRequestMessage | RelayReplyMessage): void => {
@@ -55,9 +55,9 @@ async function regulators(trustedProxies: string[] = []) {
     if (message.kind === "relayRequest") setImmediate(() => server.take("backup", message, true));
     else if (message.kind === "relayReply") setImmediate(() => client.take(message));
   };
-  const client: RelayClient = new RelayClient(send, (exchange, answer) => backup.respond(exchange, answer));
+  const client: RelayClient = new RelayClient(send, (exchange, answer) => standby.respond(exchange, answer));
   const server: RelayServer = new RelayServer(send, primary);
-  for (const listener of [backup, primary]) listener.useRelay(client, server);
+  for (const listener of [standby, primary]) listener.useRelay(client, server);
   primary.serve({
     admit(request) {
       admitted.push(request);
@@ -69,7 +69,7 @@ async function regulators(trustedProxies: string[] = []) {
     clientOf: () => undefined,
     isReady: () => true,
   });
-  await backup.open();
+  await standby.open();
   client.follow(PRIMARY);
   const url = `http://127.0.0.1:${port}`;
   const call = (operation: string, headers: Record<string, string> = {}) =>
@@ -79,10 +79,10 @@ async function regulators(trustedProxies: string[] = []) {
       body: '{"amount":5}',
     });
   const readiness = async () => (await fetch(`${url}/readyz`)).status;
-  return { backup, primary, client, server, admitted, abandoned, url, call, readiness };
+  return { standby, primary, client, server, admitted, abandoned, url, call, readiness };
 }
 
-test("a backup relays requests and replies, and is ready while the primary is", async () => {
+test("a standby relays requests and replies, and is ready while the primary is", async () => {
   const { call, admitted, url, readiness, client, server } = await regulators();
   const response = await call("pay", { "idempotency-key": "k1", authorization: "Bearer key" });
   expect([response.status, response.headers.get("redoubt-request-id")]).toEqual([200, "abc"]);
@@ -124,21 +124,21 @@ test("a primary that is cut off admits nothing", async () => {
 });
 
 test("during a planned handover requests wait for the next primary", async () => {
-  const { call, admitted, backup, client, readiness } = await regulators();
-  backup.hold();
+  const { call, admitted, standby, client, readiness } = await regulators();
+  standby.hold();
   client.follow({ ...PRIMARY, role: "leaving" });
   const waiting = call("pay");
   expect([await readiness(), await readiness(), admitted]).toEqual([503, 503, []]);
   client.follow({ ...PRIMARY, epoch: 8 });
-  backup.flushIfReady();
+  standby.flushIfReady();
   expect((await waiting).status).toBe(200);
 });
 
 test("the primary forgets a relayed request whose client has gone", async () => {
-  const { backup, admitted, abandoned, server } = await regulators();
-  backup.admit({ exchange: "exchange-1", address: "192.0.2.7", operation: "hang", inputText: "{}" });
+  const { standby, admitted, abandoned, server } = await regulators();
+  standby.admit({ exchange: "exchange-1", address: "192.0.2.7", operation: "hang", inputText: "{}" });
   await expect.poll(() => server.isIdle).toBe(false);
-  backup.abandon("exchange-1");
+  standby.abandon("exchange-1");
   await expect.poll(() => abandoned).toEqual([admitted[0]?.exchange]);
   expect(server.isIdle).toBe(true);
 });

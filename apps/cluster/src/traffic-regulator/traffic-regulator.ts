@@ -14,7 +14,7 @@ import { readableFiles } from "../runtime/data-layout.ts";
 import { randomKeys } from "../runtime/random-keys.ts";
 import type { HealthPart, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { type ComponentBasis, openComponent, secureRandom } from "../server-base/component.ts";
-import { RegulatorBackup, type Takeover } from "./backup.ts";
+import { RegulatorStandby, type Takeover } from "./standby.ts";
 import { ClientListener } from "./client-listener.ts";
 import { followUserKeys, keyDeriver } from "./end-users/user-keys.ts";
 import { hasOthers, PrimaryRegulator } from "./primary.ts";
@@ -24,7 +24,7 @@ import { startTracing, type Tracing } from "./tracing/start-tracing.ts";
 
 const VERIFIERS_MAX = 64;
 
-type Role = RegulatorBackup | PrimaryRegulator;
+type Role = RegulatorStandby | PrimaryRegulator;
 
 export async function runTrafficRegulator(environment: ServerEnvironment): Promise<void> {
   const basis = openComponent(environment);
@@ -36,8 +36,8 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     server,
     settings,
     hostAddress: environment.address,
-    clientOf: (digest) => (role instanceof RegulatorBackup ? role.clientOf(digest) : undefined),
-    current: () => versions.of((role instanceof RegulatorBackup && peers.primaryVersion) || role?.applicationVersion),
+    clientOf: (digest) => (role instanceof RegulatorStandby ? role.clientOf(digest) : undefined),
+    current: () => versions.of((role instanceof RegulatorStandby && peers.primaryVersion) || role?.applicationVersion),
     versions: () => versions.all.filter(({ regulated }) => !regulated.isCandidate),
     readUserKeys,
     userIssuers: userIssuersSchema.parse(JSON.parse(environment.settings.userIssuers ?? "[]")),
@@ -56,7 +56,7 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     server,
     listener,
     status: () =>
-      role && !(takeover && role instanceof RegulatorBackup) ? role.status : { role: "claiming", epoch: 0 },
+      role && !(takeover && role instanceof RegulatorStandby) ? role.status : { role: "claiming", epoch: 0 },
   });
   const links = linkHandlers(
     peers,
@@ -69,13 +69,13 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
   const reportHealth = () => server.reportHealth(() => healthOf(role, versions, listener, tracing));
 
   if (hasOthers(server)) {
-    const backup = new RegulatorBackup({ server, listener, peers, createCore });
-    role = backup;
+    const standby = new RegulatorStandby({ server, listener, peers, createCore });
+    role = standby;
     await server.open(links);
     peers.start();
     reportHealth();
-    server.onStop(async () => (peers.isAcrossHosts && role === backup ? peers.leave() : undefined));
-    takeover = await backup.awaitTakeover();
+    server.onStop(async () => (peers.isAcrossHosts && role === standby ? peers.leave() : undefined));
+    takeover = await standby.awaitTakeover();
     listener.hold();
     peers.beat();
   }
@@ -153,7 +153,7 @@ function linkHandlers(
     onPeerGone: (peer) => {
       peers.connectionClosed(peer);
       const current = role();
-      if (current instanceof RegulatorBackup) current.onPeerGone(peer);
+      if (current instanceof RegulatorStandby) current.onPeerGone(peer);
     },
   };
 }

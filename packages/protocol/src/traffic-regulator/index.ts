@@ -25,12 +25,12 @@
  *   fairness     queues new requests by their callers' shares, and charges them for their cost
  *
  * `commands.ts` handles the manager's commands, `recovery.ts` and `checkpoint.ts` restore the state after a restart,
- * and `backup/` covers log replication and failover.
+ * and `standby/` covers log replication and failover.
  */
 export { covers, exemptWithin, normaliseAddress, normaliseRange } from "./addresses.ts";
 export { RuleIndex, RuleMatcher, SHED_RESPONSE } from "./admission/index.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./attribution/index.ts";
-export * from "./backup/index.ts";
+export * from "./standby/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
 export { FairQueue, Streak } from "./fairness/index.ts";
 export { describePattern, matchesPattern, quotesValue, SignatureIndex } from "./learning/index.ts";

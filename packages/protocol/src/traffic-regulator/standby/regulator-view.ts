@@ -14,7 +14,7 @@ const FRESH_MS = 1_500;
 /** Each standby lets the one before it try for this long. */
 const STAGGER_MS = 1_000;
 
-type Takeover = Exclude<FailoverDecision, { kind: "takeDoor" }>;
+type Takeover = Exclude<FailoverDecision, { kind: "takeListener" }>;
 const WAIT: Takeover = { kind: "wait" };
 
 export interface KnownRegulator extends RegulatorStatusMessage {

@@ -29,14 +29,14 @@ export interface FailoverView {
 export type FailoverDecision =
   | { readonly kind: "wait" }
   /** Bind the client address. Once it is free, the former primary cannot serve clients. */
-  | { readonly kind: "takeDoor" }
+  | { readonly kind: "takeListener" }
   /** Become primary with the local journal or the copy. `replaces` is the lease that this ends. */
   | { readonly kind: "lead"; readonly logs: "own" | "copied"; readonly replaces: Epoch | undefined };
 
 export function decideFailover(view: FailoverView): FailoverDecision {
   const logs = logsToLeadWith(view);
   if (!logs) return { kind: "wait" };
-  return view.hasListener ? { kind: "lead", ...logs } : { kind: "takeDoor" };
+  return view.hasListener ? { kind: "lead", ...logs } : { kind: "takeListener" };
 }
 
 function logsToLeadWith({

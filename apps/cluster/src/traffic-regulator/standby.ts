@@ -24,7 +24,7 @@ const ASK_AGAIN_MS = 500;
 /** A primary that announced its stop is gone within this time, or is killed. */
 const HANDOVER_MS = 5_000;
 
-export interface BackupParts {
+export interface StandbyParts {
   readonly server: ServerProcess;
   readonly listener: Pick<ClientListener, "isOpen" | "tryOpen" | "close">;
   readonly peers: Pick<RegulatorPeers, "isAcrossHosts" | "newestEpoch" | "decide">;
@@ -39,8 +39,8 @@ export interface Takeover {
   readonly copy: CopiedLogs | undefined;
 }
 
-export class RegulatorBackup {
-  readonly #parts: BackupParts;
+export class RegulatorStandby {
+  readonly #parts: StandbyParts;
   readonly #copy = new LogCopy();
   #logs: CopiedLogs | undefined;
   /** A snapshot is being installed; no records are applied until it is on disk. */
@@ -57,7 +57,7 @@ export class RegulatorBackup {
   #timer: NodeJS.Timeout | undefined;
   #onTakeover: ((takeover: Takeover) => void) | undefined;
 
-  constructor(parts: BackupParts) {
+  constructor(parts: StandbyParts) {
     this.#parts = parts;
     parts.server.onStop(async () => this.#stop());
   }
@@ -191,7 +191,7 @@ export class RegulatorBackup {
       }
       // Connections are refused between the primary's close and this open, so there is hardly a pause between tries.
       while (this.#isHandover && !this.#isGone && !listener.isOpen && !(await listener.tryOpen())) await pause(1);
-      if (this.#succession.kind === "takeDoor") await listener.tryOpen();
+      if (this.#succession.kind === "takeListener") await listener.tryOpen();
       const decided = this.#succession;
       if (decided.kind === "wait" && listener.isOpen && !this.#isHandover) await listener.close();
       else if (decided.kind === "lead") this.#lead(decided);

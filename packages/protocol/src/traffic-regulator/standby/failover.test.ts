@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { decideFailover, type FailoverView, TIMEOUT_MS } from "./failover.ts";
 
-const BACKUP: FailoverView = {
+const STANDBY: FailoverView = {
   self: "traffic-regulator-2",
   regulators: ["traffic-regulator-1", "traffic-regulator-2"],
   lease: { server: "traffic-regulator-1", epoch: 7 },
@@ -10,16 +10,16 @@ const BACKUP: FailoverView = {
   silentMs: 50,
   hasListener: false,
 };
-const decide = (changes: Partial<FailoverView>) => decideFailover({ ...BACKUP, ...changes });
+const decide = (changes: Partial<FailoverView>) => decideFailover({ ...STANDBY, ...changes });
 
 describe("a backup", () => {
   test("does nothing while a primary answers, whatever else it knows", () => {
     expect(decide({ isPrimaryHeard: true })).toEqual({ kind: "wait" });
-    expect(decide({ isPrimaryHeard: true, lease: { server: BACKUP.self, epoch: 9 } })).toEqual({ kind: "wait" });
+    expect(decide({ isPrimaryHeard: true, lease: { server: STANDBY.self, epoch: 9 } })).toEqual({ kind: "wait" });
   });
 
   test("takes over only after binding the client address, and names the lease that it replaces", () => {
-    expect(decide({})).toEqual({ kind: "takeDoor" });
+    expect(decide({})).toEqual({ kind: "takeListener" });
     expect(decide({ hasListener: true })).toEqual({ kind: "lead", logs: "copied", replaces: 7 });
   });
 
@@ -37,7 +37,7 @@ describe("a backup", () => {
 
 describe("when the whole cluster starts", () => {
   test("the last lease holder continues with its own logs", () => {
-    const lease = { server: BACKUP.self, epoch: 7 };
+    const lease = { server: STANDBY.self, epoch: 7 };
     expect(decide({ lease, copied: undefined, hasListener: true })).toEqual({
       kind: "lead",
       logs: "own",

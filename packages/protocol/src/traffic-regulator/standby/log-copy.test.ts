@@ -5,7 +5,7 @@ import type { Checkpoint } from "../../core.ts";
 import { LogCopy } from "./log-copy.ts";
 import { LogFeed } from "./log-feed.ts";
 
-const BACKUP = "traffic-regulator-2";
+const STANDBY = "traffic-regulator-2";
 
 /** A primary whose state is the list of its records, and a standby that asks it. */
 class Pair {
@@ -39,7 +39,7 @@ class Pair {
 
   /** Returns false if the primary has no response yet. */
   ask(): boolean {
-    const answer = this.feed.answer(BACKUP, this.copy.question, this.now);
+    const answer = this.feed.answer(STANDBY, this.copy.question, this.now);
     if (answer) this.take(answer);
     return answer !== undefined;
   }
@@ -69,10 +69,10 @@ describe("the copy of a regulator's logs", () => {
     pair.catchUp();
     expect(pair.copy.epoch).toBe(5);
     pair.append("after");
-    expect(pair.feed.followers(0)).toEqual([{ server: BACKUP, lag: 1 }]);
+    expect(pair.feed.followers(0)).toEqual([{ server: STANDBY, lag: 1 }]);
     expect(pair.feed.hasUpdates).toBe(true);
     for (const { to, message } of pair.feed.answerWaiting()) {
-      expect(to).toBe(BACKUP);
+      expect(to).toBe(STANDBY);
       pair.take(message);
     }
     expect(pair.taken).toEqual(["before", "after"]);
@@ -96,7 +96,7 @@ describe("the copy of a regulator's logs", () => {
     const questions: FollowLogsMessage[] = Array(times).fill(pair.copy.question);
     for (let step = 0; step < 30; step++) {
       pair.append(`record ${step}`);
-      const answer = pair.feed.answer(BACKUP, questions.shift() as FollowLogsMessage, 0);
+      const answer = pair.feed.answer(STANDBY, questions.shift() as FollowLogsMessage, 0);
       if (answer) pair.take(answer);
       questions.push(pair.copy.question);
     }
@@ -134,7 +134,7 @@ describe("the copy of a regulator's logs", () => {
     expect(pair.copy.question).toMatchObject({ epoch: pair.epoch, through: pair.journal.length, offset: 1024 * 1024 });
   });
 
-  test("restarts under another lease, and after the backup was down too long", () => {
+  test("restarts under another lease, and after the standby was down too long", () => {
     const pair = new Pair();
     pair.append("one");
     pair.catchUp();
@@ -159,7 +159,7 @@ describe("the copy of a regulator's logs", () => {
           else if (what === "repeat" && last) pair.take(last);
           else if (what === "news") for (const { message } of pair.feed.answerWaiting()) pair.take(message);
           else {
-            last = pair.feed.answer(BACKUP, pair.copy.question, 0) ?? last;
+            last = pair.feed.answer(STANDBY, pair.copy.question, 0) ?? last;
             if (what === "ask" && last) pair.take(last);
           }
           expect(pair.taken).toEqual(pair.journal.slice(0, pair.taken.length));

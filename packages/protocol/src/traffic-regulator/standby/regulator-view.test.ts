@@ -92,7 +92,7 @@ class Hosts {
 }
 
 describe("regulators on different hosts", () => {
-  test("the first backup replaces a partitioned primary, which stops serving and stays a backup afterwards", () => {
+  test("the first standby replaces a partitioned primary, which stops serving and stays a standby afterwards", () => {
     const hosts = new Hosts();
     hosts.isolate(FIRST, "m1");
     hosts.run(2_000);
@@ -114,7 +114,7 @@ describe("regulators on different hosts", () => {
       (one: string, other: string) => [SECOND, "m2"].includes(one) !== [SECOND, "m2"].includes(other),
     ],
     ["reaches the masters but no regulator", (one: string, other: string) => one[0] === "r" && other[0] === "r"],
-  ])("a backup that %s deposes nobody, also when the partition heals", (_, isCut) => {
+  ])("a standby that %s deposes nobody, also when the partition heals", (_, isCut) => {
     const hosts = new Hosts();
     hosts.isCut = isCut;
     hosts.run(3 * TIMEOUT_MS);
@@ -135,7 +135,7 @@ describe("regulators on different hosts", () => {
     expect(hosts.claims).toEqual([]);
   });
 
-  test("a backup with a copy of the logs goes before one without, which waits longer", () => {
+  test("a standby with a copy of the logs goes before one without, which waits longer", () => {
     const hosts = new Hosts();
     hosts.regulators.delete(FIRST);
     hosts.start(SECOND);

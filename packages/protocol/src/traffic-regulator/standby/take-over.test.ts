@@ -13,7 +13,7 @@ type Given = TrafficRegulatorInput extends infer Input
 
 const DEPENDENCIES = { hasher, random: () => 0.5, verifySignature: () => true, makeKey: () => "ab".repeat(32) };
 
-class Backup {
+class Standby {
   readonly core = createTrafficRegulator(DEPENDENCIES, {
     self: "traffic-regulator-2",
     masters: MASTERS,
@@ -38,17 +38,17 @@ const claimsOf = (effects: readonly TrafficRegulatorEffect[]) =>
     effect.kind === "send" && effect.message.kind === "claimPrimary" ? [effect.message] : [],
   );
 
-test("a backup has what the primary knew, on a journal of its own, and claims the lease that it replaces", () => {
+test("a standby has what the primary knew, on a journal of its own, and claims the lease that it replaces", () => {
   const stage = new Stage();
   stage.dispatch("alice", { object: "a" });
   const copied = stage.checkpoint();
-  const backup = new Backup();
-  backup.step({ kind: "restore", checkpoint: copied.parts, through: copied.through });
-  expect(backup.core.checkpoint()).toBeUndefined();
-  backup.step({ kind: "succeed", epoch: 7, records: 0 });
-  const kept = backup.core.checkpoint();
+  const standby = new Standby();
+  standby.step({ kind: "restore", checkpoint: copied.parts, through: copied.through });
+  expect(standby.core.checkpoint()).toBeUndefined();
+  standby.step({ kind: "succeed", epoch: 7, records: 0 });
+  const kept = standby.core.checkpoint();
   expect(kept?.through).toBe(0);
-  const successor = new Backup();
+  const successor = new Standby();
   successor.step({ kind: "succeed", epoch: 7, records: 0 });
   successor.step({ kind: "restore", checkpoint: kept?.parts ?? [], through: 0 });
   expect(successor.core.checkpoint() && kept && isSameState(successor.core.checkpoint() ?? kept, kept)).toBe(true);
@@ -58,19 +58,19 @@ test("a backup has what the primary knew, on a journal of its own, and claims th
 });
 
 test("a regulator that is refused the lease reports its holder, and so does the former primary", () => {
-  const backup = new Backup();
-  backup.step({ kind: "succeed", epoch: 7, records: 0 });
-  backup.step({ kind: "start", durable: [] });
-  expect(backup.masterSays("traffic-regulator-1", 7).map(({ kind }) => kind)).not.toContain("passedOver");
+  const standby = new Standby();
+  standby.step({ kind: "succeed", epoch: 7, records: 0 });
+  standby.step({ kind: "start", durable: [] });
+  expect(standby.masterSays("traffic-regulator-1", 7).map(({ kind }) => kind)).not.toContain("passedOver");
   const passedOver = { kind: "passedOver", server: "traffic-regulator-3", epoch: 9 };
-  expect(backup.masterSays("traffic-regulator-3", 9)).toContainEqual(passedOver);
-  backup.step({ kind: "succeed", epoch: 9, records: 0 });
-  expect(claimsOf(backup.step({ kind: "tick" }))[0]).toMatchObject({ replaces: 9 });
+  expect(standby.masterSays("traffic-regulator-3", 9)).toContainEqual(passedOver);
+  standby.step({ kind: "succeed", epoch: 9, records: 0 });
+  expect(claimsOf(standby.step({ kind: "tick" }))[0]).toMatchObject({ replaces: 9 });
 });
 
 test("a successor's event numbers follow all earlier ones, whatever its copy lacks", () => {
   const manager = { component: "configuration-manager", server: "configuration-manager-1" } as const;
-  const factNumberOf = (successor: Backup): number => {
+  const factNumberOf = (successor: Standby): number => {
     const action = { kind: "block", address: "192.0.2.7", reason: "" } as const;
     const effects = successor.step({
       kind: "message",
@@ -82,8 +82,8 @@ test("a successor's event numbers follow all earlier ones, whatever its copy lac
     );
     return facts[0] ?? Number.NaN;
   };
-  const succession = (epoch: number, copied?: readonly Uint8Array[]): Backup => {
-    const successor = new Backup();
+  const succession = (epoch: number, copied?: readonly Uint8Array[]): Standby => {
+    const successor = new Standby();
     successor.step({ kind: "succeed", epoch, records: 0 });
     if (copied) successor.step({ kind: "restore", checkpoint: copied, through: 0 });
     successor.step({ kind: "start", durable: [] });
