@@ -18,7 +18,7 @@ const SUSPECTED = {
 const TRIGGERED = {
   opensEpoch: ["epoch", "The attempt is aborted, so the requests of its batch and of later ones run again."],
   shadowsNextCalls: ["shadow runs", "For a minute, the caller's calls of that operation start with a shadow run."],
-  guardsOperation: ["restriction", "Callers of the operation who are not established take the suspect lane."],
+  restrictsOperation: ["restriction", "Callers of the operation who are not established take the suspect lane."],
   countsForBreaker: [
     "breaker",
     "It counts towards the [circuit breaker](../develop/versions.md#the-circuit-breaker), which may withhold it.",

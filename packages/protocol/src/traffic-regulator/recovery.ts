@@ -8,7 +8,13 @@
 import { isEndUser, type RequestId } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../application-port.ts";
 import type { DamagedRecord } from "../core.ts";
-import { applicationOf, noteRecovered, noteSanction, restoreGuards, restoreVersions } from "./attribution/index.ts";
+import {
+  applicationOf,
+  noteRecovered,
+  noteSanction,
+  restoreRestrictions,
+  restoreVersions,
+} from "./attribution/index.ts";
 import { rememberCommand, restoreConfiguration } from "./commands.ts";
 import { applyLearningChange, eraseBefore, noteVerified } from "./learning/index.ts";
 import { assign, findAccess, forgetAmbiguous } from "./leases/index.ts";
@@ -34,7 +40,7 @@ export function replay(regulator: RegulatorState, records: readonly (RegulatorRe
 export function begin(regulator: RegulatorState): void {
   regulator.started = true;
   regulator.leases.link.hasLedBefore = regulator.records > 0;
-  restoreGuards(regulator);
+  restoreRestrictions(regulator);
   for (const entry of regulator.logs.allOfL1()) noteSanction(regulator.attribution.slowdowns, entry);
   for (const request of regulator.logs.allPending()) {
     note(regulator, request, { kind: "restored" });

@@ -78,7 +78,7 @@ export type Operand = {
 );
 
 /** A cheap test of an operand's values. A value of the wrong type passes, because the rule has to report it. */
-export type Guard = { readonly operand: Operand } & (
+export type Prefilter = { readonly operand: Operand } & (
   | { readonly kind: "equals"; readonly value: unknown }
   | { readonly kind: "range"; readonly min: number; readonly max: number }
   /** In any case. */
@@ -87,7 +87,7 @@ export type Guard = { readonly operand: Operand } & (
 
 export interface CompiledExpression {
   /** If no value passes any of them, the expression is false and has no error. Undefined: it must be evaluated. */
-  readonly guards?: readonly Guard[] | undefined;
+  readonly prefilters?: readonly Prefilter[] | undefined;
   /** The only operations for which it can be true; undefined: any. */
   readonly operations: readonly string[] | undefined;
   /** Only for a request to one of those operations. Never throws. */

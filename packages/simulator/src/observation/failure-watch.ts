@@ -13,7 +13,7 @@ export interface FailureRecord {
   /** Requests that got another attempt after a failed one, without a passing shadow run. */
   readonly repeated: readonly RequestId[];
   /** Failed attempts of requests that a fresh account sent after the first failure had been reproduced. */
-  readonly unguarded: readonly RequestId[];
+  readonly unrestricted: readonly RequestId[];
   /** The circuit opened although no established caller had failed. */
   readonly wasOpenedByFresh: boolean;
 }
@@ -26,7 +26,7 @@ export class FailureWatch implements FailureRecord {
   readonly failing = new Set<RequestId>();
   discards = 0;
   readonly repeated: RequestId[] = [];
-  readonly unguarded: RequestId[] = [];
+  readonly unrestricted: RequestId[] = [];
   wasOpenedByFresh = false;
   readonly #isInnocent: (server: ServerName) => boolean;
   readonly #attackers = new Set<string>();
@@ -66,7 +66,7 @@ export class FailureWatch implements FailureRecord {
     if (!sender?.isFresh) return;
     // The inputs of fresh accounts fail in every run, so none of their shadow runs can have passed.
     this.#failedAttempts.add(requestId);
-    if (sender.isLate) this.unguarded.push(requestId);
+    if (sender.isLate) this.unrestricted.push(requestId);
   }
 
   #sanctioned(principal: string | undefined, what: string): void {

@@ -3,7 +3,7 @@ import { type ASTNode, Environment } from "@marcbachmann/cel-js";
 import type { CompiledExpression, CompileExpression } from "@redoubt/protocol";
 import { fail, ok } from "@redoubt/shared";
 import { Compiler, constantOf, constantsOf, VARIABLES } from "./compiler.ts";
-import { guardsOf } from "./guards.ts";
+import { prefiltersOf } from "./prefilters.ts";
 import { compileLogic } from "./operators.ts";
 import { type Evaluate, Fault } from "./values.ts";
 
@@ -48,7 +48,7 @@ function compile(expression: string): CompiledExpression {
   const run = compileUnindexed(ast);
   return {
     operations: operationsOf(ast),
-    guards: guardsOf(ast),
+    prefilters: prefiltersOf(ast),
     evaluate(scope) {
       const value = run(scope);
       return typeof value === "boolean" || value instanceof Fault ? value : notBoolean;

@@ -1,7 +1,7 @@
 /** Finds the texts without which a regular expression cannot match. */
 import { RE2JS } from "re2js";
 
-/** The library's tree of required literals. `guards.test.ts` fails if its form changes. */
+/** The library's tree of required literals. `prefilters.test.ts` fails if its form changes. */
 interface Prefilter {
   readonly type: number;
   readonly str: string;

@@ -3,7 +3,7 @@ import { type Conflict, confirmedBug, type Failure, failureReply, PROTOCOL_REVIS
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { application, type Dispatched, fails, PASS, SERVERS, Stage } from "../stage.test-support.ts";
 import { FAILURE_COSTS } from "./failure-costs.ts";
-import { Guards } from "./guards.ts";
+import { Restrictions } from "./restrictions.ts";
 
 const SEAT: Conflict = { kind: "unique", objectType: "ticket", name: "show+seat" };
 const CONFLICT: Failure = { kind: "conflict", conflict: SEAT, detail: "duplicate: ticket/secret" };
@@ -42,10 +42,13 @@ function closeAll(stage: Stage): void {
 
 /** What the failures during `act` have cost. */
 function costOf(stage: Stage, act: () => void) {
-  const [attemptFailed, guarded] = [vi.spyOn(Guards.prototype, "attemptFailed"), vi.spyOn(Guards.prototype, "failed")];
-  const suspected = vi.spyOn(Guards.prototype, "countAttribution");
+  const [attemptFailed, restricted] = [
+    vi.spyOn(Restrictions.prototype, "attemptFailed"),
+    vi.spyOn(Restrictions.prototype, "failed"),
+  ];
+  const suspected = vi.spyOn(Restrictions.prototype, "countAttribution");
   onTestFinished(() => {
-    for (const spy of [attemptFailed, guarded, suspected]) spy.mockRestore();
+    for (const spy of [attemptFailed, restricted, suspected]) spy.mockRestore();
   });
   const epochs = stage.sentOf("requestEpoch").length;
   act();
@@ -54,7 +57,7 @@ function costOf(stage: Stage, act: () => void) {
     opensEpoch: stage.sentOf("requestEpoch").length > epochs,
     discardsServer: stage.factsOf("discardServer").length > 0,
     suspectsCaller: attemptFailed.mock.calls.length + suspected.mock.calls.length > 0,
-    guardsOperation: guarded.mock.calls.length > 0,
+    restrictsOperation: restricted.mock.calls.length > 0,
   };
 }
 

@@ -19,7 +19,7 @@ export interface FailureCost {
   /** While it is attributed, its caller takes the suspect lane, and new end users wait or are sampled. */
   readonly suspectsCaller: boolean;
   /** Callers of its operation who are not established take the suspect lane. */
-  readonly guardsOperation: boolean;
+  readonly restrictsOperation: boolean;
   /** It counts towards the circuit breaker, and is withheld while the circuit is open or the version on trial. */
   readonly countsForBreaker: boolean;
   /** For a minute, its caller's calls of that operation start with a shadow run, which saves an epoch each. */
@@ -36,7 +36,7 @@ const FREE = {
   opensEpoch: false,
   discardsServer: false,
   suspectsCaller: false,
-  guardsOperation: false,
+  restrictsOperation: false,
   countsForBreaker: false,
   shadowsNextCalls: false,
   findsCause: false,
@@ -68,7 +68,7 @@ const SUSPICIOUS = {
   ...REPORTED,
   discardsServer: true,
   suspectsCaller: true,
-  guardsOperation: true,
+  restrictsOperation: true,
   countsForBreaker: true,
   findsCause: true,
   told: "An attack, or one incident per operation",
@@ -100,7 +100,7 @@ export const FAILURE_COSTS = {
   },
   violation: { ...BUG, what: "A request violates a policy or an invariant across objects", reply: "rejected" },
   readError: { ...OF_READ, what: "A derived read throws or fails a check" },
-  readHang: { ...OF_READ, what: "A derived read hangs", guardsOperation: true, shadowsNextCalls: true },
+  readHang: { ...OF_READ, what: "A derived read hangs", restrictsOperation: true, shadowsNextCalls: true },
   reportedConflict: { ...REPORTED, what: "A conflict that testers cannot verify", reply: "conflict" },
   reportedLimit: { ...REPORTED, what: "A handler exceeds a limit", reply: "limit-exceeded" },
   handlerError: { ...SUSPICIOUS, what: "A handler throws", reply: "application-fault" },

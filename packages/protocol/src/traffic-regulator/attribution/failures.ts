@@ -62,7 +62,7 @@ export function failAttempt(regulator: AttributionContext, request: PendingReque
     request.failures++;
     noteAttempt(regulator, request, attempt, { outcome: "failed", check, detail });
     if (cost.suspectsCaller) {
-      regulator.attribution.guards.attemptFailed(request.record, regulator.step.wall);
+      regulator.attribution.restrictions.attemptFailed(request.record, regulator.step.wall);
       suspect(regulator, request);
     }
     request.disposition = isBug ? "shadow" : dispositionAfter(regulator, request, failed);

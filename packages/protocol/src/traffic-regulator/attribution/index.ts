@@ -13,7 +13,7 @@
  *   misbehaviour/     detects protocol violations by execution servers, replicas and testers
  *   circuit-breaker/  recognises a faulty application version, so that clients are not blamed for it
  *   sanctions/        slows and blocks senders, learns signatures, and revokes all of it
- *   guards.ts         sends requests to the suspect lane after their operation has failed
+ *   restrictions.ts   sends requests to the suspect lane after their operation has failed
  *
  * Input: failed and late attempts, conflicting answers, refusals and shadow run results. Output: discarded servers,
  * quarantined requests, and events with evidence for the manager.
@@ -50,7 +50,7 @@ export {
   onServerGone,
   RefusalTally,
 } from "./failures.ts";
-export { type LaneNeed, laneNeedOf, restoreGuards } from "./lane-needs.ts";
+export { type LaneNeed, laneNeedOf, restoreRestrictions } from "./lane-needs.ts";
 export {
   isStarved,
   judgeLate,

@@ -1,6 +1,6 @@
-/** Decides who has to take the suspect lane, given the guards (`guards.ts`), the sanctions and the circuit breaker. */
+/** Decides who has to take the suspect lane, given the restrictions (`restrictions.ts`), the sanctions and the circuit breaker. */
 import { isEndUser, isSystemPrincipal } from "@redoubt/shared";
-import { type Call, GUARD_MS, isCalm } from "./guards.ts";
+import { type Call, RESTRICTION_MS, isCalm } from "./restrictions.ts";
 import { slowdownOf } from "./sanctions/steps.ts";
 import type { AttributionContext } from "./state.ts";
 
@@ -16,24 +16,27 @@ const NEWCOMER_MS = 3_600_000;
 export type LaneNeed = "none" | "if-free" | "required" | "undecided" | "sample";
 
 export function laneNeedOf(regulator: AttributionContext, call: Call): LaneNeed {
-  const { guards, breaker, slowdowns } = regulator.attribution;
+  const { restrictions, breaker, slowdowns } = regulator.attribution;
   const { wall } = regulator.step;
   const { clientId, operation, applicationVersion } = call;
-  const isAttributing = guards.isAttributing(call);
-  if (guards.isEmpty && !isAttributing && slowdowns.size === 0 && breaker.isEmpty) return "none";
+  const isAttributing = restrictions.isAttributing(call);
+  if (restrictions.isEmpty && !isAttributing && slowdowns.size === 0 && breaker.isEmpty) return "none";
   if (regulator.wanted?.strictPaper || isSystemPrincipal(clientId) || operation.startsWith("$")) return "none";
   if (slowdownOf(regulator, call)) return "required";
-  const guard = guards.of(call, wall);
-  const isEstablished = wasEstablishedBefore(regulator, clientId, guard?.since ?? wall);
-  if (guard?.payloads.has(call.inputDigest) || (guard?.failuresByUser.get(clientId) ?? 0) >= FAILURES_OF_USER_MAX)
+  const restriction = restrictions.of(call, wall);
+  const isEstablished = wasEstablishedBefore(regulator, clientId, restriction?.since ?? wall);
+  if (
+    restriction?.payloads.has(call.inputDigest) ||
+    (restriction?.failuresByUser.get(clientId) ?? 0) >= FAILURES_OF_USER_MAX
+  )
     return "required";
-  if (guard && !isEstablished) return isCalm(guard, wall) && !isAttributing ? "if-free" : "required";
+  if (restriction && !isEstablished) return isCalm(restriction, wall) && !isAttributing ? "if-free" : "required";
   if (!isEndUser(clientId)) return "none";
   // End users are too many for the unlimited shadow runs that clients get while a circuit is open.
   if (breaker.isSuspect(applicationVersion, operation, wall)) return isEstablished ? "if-free" : "required";
   if (isEstablished) return "none";
   if (isAttributing) return "undecided";
-  return guards.lacksSamples(call, wall) && !regulator.application.isReadOnly(operation) ? "sample" : "none";
+  return restrictions.lacksSamples(call, wall) && !regulator.application.isReadOnly(operation) ? "sample" : "none";
 }
 
 /** An account that was made during the attack cannot become established just by sending requests. */
@@ -50,9 +53,9 @@ function wasEstablishedBefore(
   );
 }
 
-/** Rebuilds the guards from L1 after a restart. */
-export function restoreGuards({ logs, attribution: { guards }, step: { wall } }: AttributionContext): void {
+/** Rebuilds the restrictions from L1 after a restart. */
+export function restoreRestrictions({ logs, attribution: { restrictions }, step: { wall } }: AttributionContext): void {
   for (const entry of logs.allOfL1())
-    if (entry.diagnosis && !entry.isBug && wall - entry.at < GUARD_MS)
-      guards.failed(entry, entry.at, entry.executionServer !== "");
+    if (entry.diagnosis && !entry.isBug && wall - entry.at < RESTRICTION_MS)
+      restrictions.failed(entry, entry.at, entry.executionServer !== "");
 }

@@ -8,7 +8,7 @@ import { BatchFates } from "./batch-fates.ts";
 import { Breaker } from "./circuit-breaker/breaker.ts";
 import { VersionProgress } from "./circuit-breaker/version-progress.ts";
 import { DryRuns } from "./dry-runs/registry.ts";
-import { Guards } from "./guards.ts";
+import { Restrictions } from "./restrictions.ts";
 import { LatenessWatch } from "./lateness/watch.ts";
 import { Accusations } from "./misbehaviour/accusations.ts";
 import { Inquiries } from "./misbehaviour/inquiry-state.ts";
@@ -61,7 +61,7 @@ export interface AttributionState {
   readonly dryRuns: DryRuns;
   readonly recentFailures: RecentFailures;
   readonly standings: Reputations;
-  readonly guards: Guards;
+  readonly restrictions: Restrictions;
   readonly slowdowns: Slowdowns;
   /** Clients with a key and a verified request. */
   readonly establishedClients: Set<string>;
@@ -96,7 +96,7 @@ export const createAttributionState = (callbacks: LifecycleCallbacks): Attributi
   recentFailures: new RecentFailures(),
   harmlessCopies: new HarmlessCopies(),
   standings: new Reputations(),
-  guards: new Guards(),
+  restrictions: new Restrictions(),
   slowdowns: new Map(),
   establishedClients: new Set(),
   recognised: new Set(),

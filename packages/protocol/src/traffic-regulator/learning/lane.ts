@@ -1,5 +1,5 @@
 /**
- * The suspect lane, for requests that match a learned signature (docs/security/learning.md) or whose operation is guarded
+ * The suspect lane, for requests that match a learned signature (docs/security/learning.md) or whose operation is restricted
  * (docs/security/sanctions.md). Such a request starts with a shadow run, so a failure costs no execution server and no epoch.
  *
  * The lane is small on purpose. It has one place for established callers and one for all others, who also wait out the

@@ -84,7 +84,7 @@ export function endFailedRead(regulator: LifecycleContext, request: PendingReque
     regulator.logs.withdraw(requestId);
   }
   // A hang has stalled the threads that also test writes. Further calls must show in a shadow run that they will not.
-  if (cost.guardsOperation) regulator.attribution.guards.failed(record, regulator.step.wall, true);
+  if (cost.restrictsOperation) regulator.attribution.restrictions.failed(record, regulator.step.wall, true);
   if (cost.shadowsNextCalls) regulator.attribution.recentFailures.add(record, regulator.step.now);
   for (const { exchange } of request.exchanges) respond(regulator, exchange, answer);
 }
@@ -132,7 +132,7 @@ function entryOf(
     executionServer: "",
     ...(cost.reply === "rejected" ? { blamed: true, spared: true } : { blamed: false, failure: "thrown" }),
     diagnosis: { cause: "operation", objects },
-    ...(!cost.guardsOperation && { isBug: true }),
+    ...(!cost.restrictsOperation && { isBug: true }),
     admittedAt: record.admittedAt,
     at: Math.trunc(step.wall),
   };

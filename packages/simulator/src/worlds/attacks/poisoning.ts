@@ -57,7 +57,7 @@ function learning(plan: WorldPlan, others: readonly ClientPlan[]): WorldPlan {
 
 const overLimit = paying("attacker-1", [[ATTACK_MS, 5, CALLER_LIMIT + 400]]);
 const negative = paying("attacker-1", [[ATTACK_MS, 4, -7]]);
-/** Each pays once first. Otherwise the operation's guard would send it to the suspect lane, whatever was learned. */
+/** Each pays once first. Otherwise the operation's restriction would send it to the suspect lane, whatever was learned. */
 const variants = several("variant", 3, (index) => [
   [0, 5 + index, 1],
   [AFTER_LEARNING_MS + 1_000 * index, 5 + index, -9 - index],

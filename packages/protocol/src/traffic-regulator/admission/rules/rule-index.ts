@@ -1,6 +1,6 @@
 /** Finds the rules that may match a request, by walking once over the tree of their operands and looking the values up. */
 import { Intervals, isObject, Substrings } from "../../learning/index.ts";
-import { type Guard, type Operand, RULE_STEPS_MAX, type RuleScope } from "../../rule-language.ts";
+import { type Prefilter, type Operand, RULE_STEPS_MAX, type RuleScope } from "../../rule-language.ts";
 
 /** A longer input is given to every rule, so that only the rules' own budget pays for it. */
 const INPUT_LENGTH_MAX = 4_096;
@@ -8,7 +8,7 @@ const STEPS_MAX = RULE_STEPS_MAX / 10;
 const STEPS_PER_VALUE = 3;
 
 /**
- * The guards on one operand. Rules are known by their position. Most of a lookup's time goes to cache misses, so a node
+ * The prefilters on one operand. Rules are known by their position. Most of a lookup's time goes to cache misses, so a node
  * has a copy of its step, and children are linked and not kept in an array.
  */
 class OperandNode {
@@ -24,7 +24,7 @@ class OperandNode {
   #ranges: Intervals<number> | undefined;
   #texts: Substrings<number> | undefined;
   readonly #parent: OperandNode | undefined;
-  /** The rules with a guard on this operand or on one below it. */
+  /** The rules with a prefilter on this operand or on one below it. */
   readonly #rules: number[] = [];
 
   /** Without arguments, it is the root. */
@@ -40,18 +40,18 @@ class OperandNode {
     parent.#firstChild = this;
   }
 
-  add(guard: Guard, rule: number): void {
+  add(prefilter: Prefilter, rule: number): void {
     for (let node: OperandNode | undefined = this; node; node = node.#parent)
       if (node.#rules.at(-1) !== rule) node.#rules.push(rule);
-    if (guard.kind === "equals") {
+    if (prefilter.kind === "equals") {
       this.#values ??= new Map();
-      this.#values.set(guard.value, [...(this.#values.get(guard.value) ?? []), rule]);
-    } else if (guard.kind === "range") {
+      this.#values.set(prefilter.value, [...(this.#values.get(prefilter.value) ?? []), rule]);
+    } else if (prefilter.kind === "range") {
       this.#ranges ??= new Intervals();
-      this.#ranges.add(guard.min, guard.max, rule);
+      this.#ranges.add(prefilter.min, prefilter.max, rule);
     } else {
       this.#texts ??= new Substrings();
-      this.#texts.add([guard.text], rule);
+      this.#texts.add([prefilter.text], rule);
     }
   }
 
@@ -106,10 +106,10 @@ export class RuleIndex<Rule> {
   readonly #root = new OperandNode();
   /** Empty between requests. */
   readonly #found = new Set<number>();
-  readonly #unguarded: readonly Rule[];
-  readonly #isUnguarded: readonly boolean[];
+  readonly #unfiltered: readonly Rule[];
+  readonly #isUnfiltered: readonly boolean[];
 
-  constructor(rules: readonly Rule[], guardsOf: (rule: Rule) => readonly Guard[] | undefined) {
+  constructor(rules: readonly Rule[], prefiltersOf: (rule: Rule) => readonly Prefilter[] | undefined) {
     const nodes = new Map<string, OperandNode>();
     const nodeOf = (operand: Operand | undefined): OperandNode => {
       if (!operand) return this.#root;
@@ -118,10 +118,10 @@ export class RuleIndex<Rule> {
       return node;
     };
     for (const [position, rule] of rules.entries())
-      for (const guard of guardsOf(rule) ?? []) nodeOf(guard.operand).add(guard, position);
+      for (const prefilter of prefiltersOf(rule) ?? []) nodeOf(prefilter.operand).add(prefilter, position);
     this.rules = rules;
-    this.#isUnguarded = rules.map((rule) => guardsOf(rule) === undefined);
-    this.#unguarded = rules.filter((_, position) => this.#isUnguarded[position]);
+    this.#isUnfiltered = rules.map((rule) => prefiltersOf(rule) === undefined);
+    this.#unfiltered = rules.filter((_, position) => this.#isUnfiltered[position]);
   }
 
   /** In their original order. Every other rule is false for this request. It takes nothing from the scope's budget. */
@@ -133,8 +133,10 @@ export class RuleIndex<Rule> {
     this.#root.find(scope, undefined, found);
     const isComplete = scope.steps >= 0;
     scope.steps = steps;
-    if (isComplete && found.size === 0) return this.#unguarded;
-    const rules = this.rules.filter((_, position) => !isComplete || this.#isUnguarded[position] || found.has(position));
+    if (isComplete && found.size === 0) return this.#unfiltered;
+    const rules = this.rules.filter(
+      (_, position) => !isComplete || this.#isUnfiltered[position] || found.has(position),
+    );
     found.clear();
     return rules;
   }

@@ -1,7 +1,7 @@
 /** Decides whether one rule matches a request. The regulator enforces with it, and the manager backtests with it. */
 import { isSystemPrincipal, type RuleRate } from "@redoubt/shared";
 import { RateLimiter } from "../../fairness/index.ts";
-import type { CompiledExpression, ExpressionError, Guard, RuleRequest, RuleScope } from "../../rule-language.ts";
+import type { CompiledExpression, ExpressionError, Prefilter, RuleRequest, RuleScope } from "../../rule-language.ts";
 
 export interface RuleMatch {
   readonly isMatch: boolean;
@@ -20,14 +20,14 @@ export const isScreened = ({ operation, clientId }: Pick<RuleRequest, "operation
 
 export class RuleMatcher {
   readonly operations: readonly string[] | undefined;
-  readonly guards: readonly Guard[] | undefined;
+  readonly prefilters: readonly Prefilter[] | undefined;
   readonly #expression: CompiledExpression;
   readonly #per: RuleRate["per"] | undefined;
   readonly #limiter: RateLimiter | undefined;
 
   constructor(expression: CompiledExpression, rate: RuleRate | undefined) {
     this.operations = expression.operations;
-    this.guards = expression.guards;
+    this.prefilters = expression.prefilters;
     this.#expression = expression;
     this.#per = rate?.per;
     this.#limiter = rate && new RateLimiter(rate);

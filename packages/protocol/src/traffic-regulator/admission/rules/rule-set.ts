@@ -52,7 +52,7 @@ const predicateOf = ({ expression, rate }: ActiveRule): string =>
   JSON.stringify([expression, rate?.limit, rate?.seconds, rate?.per]);
 
 const indexOf = (rules: readonly Applied[]): RuleIndex<Applied> =>
-  new RuleIndex(rules, ({ matcher }) => matcher.guards);
+  new RuleIndex(rules, ({ matcher }) => matcher.prefilters);
 
 export class RuleSet {
   readonly #compile: CompileExpression | undefined;

@@ -6,17 +6,17 @@ export function suspect(regulator: AttributionContext, request: PendingRequest):
   if (request.suspect || request.internal) return;
   request.suspect = true;
   regulator.attribution.suspects.open(request.record.clientId);
-  regulator.attribution.guards.countAttribution(request.record, 1);
+  regulator.attribution.restrictions.countAttribution(request.record, 1);
 }
 
 /** Takes the request out of the suspect lane. */
 export function clearSuspicion(regulator: AttributionContext, request: PendingRequest): void {
   if (!request.suspect) return;
   request.suspect = false;
-  const { suspects, guards, callbacks } = regulator.attribution;
+  const { suspects, restrictions, callbacks } = regulator.attribution;
   suspects.close(request.record.clientId);
-  guards.countAttribution(request.record, -1);
+  restrictions.countAttribution(request.record, -1);
   // Requests that wait for a dedicated worker, or for this result, may go on.
-  if (!suspects.has(request.record.clientId, regulator.step.now) || !guards.isAttributing(request.record))
+  if (!suspects.has(request.record.clientId, regulator.step.now) || !restrictions.isAttributing(request.record))
     callbacks.dispatchWaiting();
 }

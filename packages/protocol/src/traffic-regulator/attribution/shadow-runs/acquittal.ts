@@ -41,7 +41,7 @@ export function acquit(regulator: AttributionContext, request: PendingRequest, r
   request.computedAlone = 0;
   request.hasPassedShadowRun = true;
   request.hasFailed = false;
-  regulator.attribution.guards.passed(record, regulator.step.wall);
+  regulator.attribution.restrictions.passed(record, regulator.step.wall);
   request.untestable = 0;
   clearSuspicion(regulator, request);
   regulator.attribution.recentFailures.remove(record);

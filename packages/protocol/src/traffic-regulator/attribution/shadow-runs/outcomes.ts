@@ -98,9 +98,9 @@ function armDefences(
   wasAttempt: boolean,
 ): Outcome {
   const { record } = request;
-  const { recentFailures, guards } = regulator.attribution;
+  const { recentFailures, restrictions } = regulator.attribution;
   if (cost.shadowsNextCalls) recentFailures.add(record, regulator.step.now);
-  if (cost.guardsOperation) guards.failed(record, regulator.step.wall, wasAttempt);
+  if (cost.restrictsOperation) restrictions.failed(record, regulator.step.wall, wasAttempt);
   if (!cost.countsForBreaker || !isWithheld(regulator, request, { operation: record.operation, check, detail }))
     return cost.findsCause ? "reproduced" : "closed";
   request.blamed = false;

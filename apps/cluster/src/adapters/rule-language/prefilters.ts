@@ -1,6 +1,6 @@
 /** Derives from an expression the cheap tests under which the regulator indexes its rule. */
 import type { ASTNode } from "@marcbachmann/cel-js";
-import type { Guard, Operand } from "@redoubt/protocol";
+import type { Prefilter, Operand } from "@redoubt/protocol";
 import { Compiler, constantOf, constantsOf, VARIABLES } from "./compiler.ts";
 import { size } from "./functions.ts";
 import { leadingBitsOf, leadingBitsRange } from "./networks.ts";
@@ -8,7 +8,7 @@ import { requiredLiterals } from "./pattern-literals.ts";
 import { pathOf } from "./sharing.ts";
 import { contentsOf, isFault } from "./values.ts";
 
-type Guards = Guard[] | undefined;
+type Prefilters = Prefilter[] | undefined;
 
 interface Context {
   /** Inside `exists`. Only its variable is an operand there, so that reading one also checks the collection. */
@@ -19,7 +19,7 @@ interface Context {
 
 const CONTENTS = new Set(["depth", "keys", "strings"]);
 const TEXT_FUNCTIONS = new Set(["contains", "startsWith", "endsWith"]);
-const SELECTIVE_FIRST: readonly Guard["kind"][] = ["equals", "contains", "range"];
+const SELECTIVE_FIRST: readonly Prefilter["kind"][] = ["equals", "contains", "range"];
 
 const ADDRESS: Operand = {
   key: "leading bits of address",
@@ -28,12 +28,12 @@ const ADDRESS: Operand = {
 };
 
 /** The expression must have compiled. */
-export function guardsOf(node: ASTNode, context: Context = { present: [] }): Guards {
+export function prefiltersOf(node: ASTNode, context: Context = { present: [] }): Prefilters {
   switch (node.op) {
     case "&&":
       return ofConjunction(node, context);
     case "||": {
-      const [left, right] = node.args.map((side) => guardsOf(side, context));
+      const [left, right] = node.args.map((side) => prefiltersOf(side, context));
       return left && right && [...left, ...right];
     }
     case "==":
@@ -58,19 +58,20 @@ export function guardsOf(node: ASTNode, context: Context = { present: [] }): Gua
 const conjunctsOf = (node: ASTNode): ASTNode[] => (node.op === "&&" ? node.args.flatMap(conjunctsOf) : [node]);
 
 /** One false operand makes `&&` false, whatever errors the others have. */
-function ofConjunction(node: ASTNode, context: Context): Guards {
+function ofConjunction(node: ASTNode, context: Context): Prefilters {
   const conjuncts = conjunctsOf(node);
   const tested = conjuncts.flatMap((each) => (each.op === "call" && each.args[0] === "has" ? each.args[1] : []));
   const inner = { ...context, present: [...context.present, ...tested.flatMap((each) => pathOf(each) ?? [])] };
-  const rankOf = (guards: Guard[]): number => Math.max(...guards.map(({ kind }) => SELECTIVE_FIRST.indexOf(kind)));
+  const rankOf = (prefilters: Prefilter[]): number =>
+    Math.max(...prefilters.map(({ kind }) => SELECTIVE_FIRST.indexOf(kind)));
   return conjuncts
-    .map((each) => guardsOf(each, inner))
-    .filter((guards) => guards !== undefined)
+    .map((each) => prefiltersOf(each, inner))
+    .filter((prefilters) => prefilters !== undefined)
     .sort((one, other) => rankOf(one) - rankOf(other))[0];
 }
 
-function ofEquality(node: ASTNode, left: ASTNode, right: ASTNode, context: Context): Guards {
-  const equals = (operand: Operand | undefined, values: readonly unknown[]): Guards =>
+function ofEquality(node: ASTNode, left: ASTNode, right: ASTNode, context: Context): Prefilters {
+  const equals = (operand: Operand | undefined, values: readonly unknown[]): Prefilters =>
     operand && values.map((value) => ({ operand, kind: "equals", value }));
   if (node.op === "in") {
     const [members, sought] = [constantsOf(right), constantOf(left)];
@@ -83,12 +84,12 @@ function ofEquality(node: ASTNode, left: ASTNode, right: ASTNode, context: Conte
   return context.loop || paths.includes(undefined) ? undefined : equals(evaluated(paths.join(" == "), node), [true]);
 }
 
-function ofMethod(name: string, target: ASTNode, [first, body]: readonly ASTNode[], context: Context): Guards {
+function ofMethod(name: string, target: ASTNode, [first, body]: readonly ASTNode[], context: Context): Prefilters {
   const operand = operandOf(target, context);
   if (!operand || !first) return undefined;
   if (name === "exists" && first.op === "id" && body) {
     const items = itemsOf(operand) as Operand;
-    return guardsOf(body, { loop: { name: first.args, items }, present: [] });
+    return prefiltersOf(body, { loop: { name: first.args, items }, present: [] });
   }
   const text = constantOf(first);
   if (typeof text !== "string" || text === "") return undefined;

@@ -12,7 +12,7 @@ function compile(expression: string) {
 const scopeOf = (input: unknown, address = "192.0.2.77") =>
   new RuleScope({ operation: "order", clientId: "shop", address, inputText: JSON.stringify(input) }, ["teller"]);
 
-const GUARDED = [
+const FILTERED = [
   "input.a == 1",
   "input.a == input.b",
   "input.a > 1",
@@ -42,7 +42,7 @@ const GUARDED = [
   'address.inNetwork("198.18.3.0/23")',
   'address.inNetwork("2001:db8:1::/48")',
 ];
-const UNGUARDED = [
+const UNFILTERED = [
   "input.a != 1",
   "input.list.all(x, x.a == 0)",
   "input.list.exists(x, input.a == 1)",
@@ -62,13 +62,15 @@ const inputs = fc.record({ a: value, b: value, c: value, list }, { requiredKeys:
 const addresses = fc.constantFrom("192.0.2.77", "198.18.2.1", "198.18.4.0", "2001:db8:1:2::/64", "2001:db9::/64", "");
 
 test("a rule that the index leaves out is false and has no error", () => {
-  const simple = [...GUARDED, ...UNGUARDED];
+  const simple = [...FILTERED, ...UNFILTERED];
   const pairs = simple.flatMap((one, index) =>
     [1, 7].flatMap((step) => ["&&", "||"].map((op) => `(${one}) ${op} (${simple[(index + step) % simple.length]})`)),
   );
   const rules = [...simple, ...pairs].map(compile);
-  // An index of one rule cannot be helped by another rule's guards.
-  const indexes = [rules, ...rules.map((rule) => [rule])].map((some) => new RuleIndex(some, ({ guards }) => guards));
+  // An index of one rule cannot be helped by another rule's prefilters.
+  const indexes = [rules, ...rules.map((rule) => [rule])].map(
+    (some) => new RuleIndex(some, ({ prefilters }) => prefilters),
+  );
   fc.assert(
     fc.property(inputs, addresses, (input, address) => {
       const missed = indexes.flatMap((index) => {
@@ -81,23 +83,23 @@ test("a rule that the index leaves out is false and has no error", () => {
   );
 });
 
-test.each(GUARDED)("%s is not evaluated for an ordinary request", (expression) => {
+test.each(FILTERED)("%s is not evaluated for an ordinary request", (expression) => {
   const isNumeric = /input\.a ?[<>]/.test(expression) && !expression.includes("exists");
   const input = { a: isNumeric ? 0 : {}, ...(expression.includes("keys") ? {} : { b: "plain" }), list: [{ a: 0.5 }] };
-  const index = new RuleIndex([compile(expression)], ({ guards }) => guards);
+  const index = new RuleIndex([compile(expression)], ({ prefilters }) => prefilters);
   expect(index.candidates(scopeOf(input))).toEqual([]);
 });
 
 test("every rule is a candidate if the lookup itself runs out of steps", () => {
   const rules = Array.from({ length: 400 }, (_, n) => compile(`input.list.exists(x, has(x.f${n}) && x.f${n} == 1)`));
-  const index = new RuleIndex(rules, ({ guards }) => guards);
+  const index = new RuleIndex(rules, ({ prefilters }) => prefilters);
   const padded = (count: number) => scopeOf({ list: [...Array.from({ length: count }, () => ({})), { f7: 1 }] });
   expect(index.candidates(padded(10))).toEqual([rules[7]]);
   expect(index.candidates(padded(1_300))).toHaveLength(400);
 });
 
 test("a field that every object inherits counts as missing", () => {
-  const index = new RuleIndex([compile("input.toString == 1")], ({ guards }) => guards);
+  const index = new RuleIndex([compile("input.toString == 1")], ({ prefilters }) => prefilters);
   expect(index.candidates(scopeOf({}))).toHaveLength(1);
   expect(index.candidates(scopeOf({ toString: 2 }))).toHaveLength(0);
 });

@@ -5,7 +5,7 @@ import { type Dispatched, fails, Stage, starving } from "../stage.test-support.t
 const fresh = (count: number): string[] => Array.from({ length: count }, (_, index) => `fresh-${index}`);
 const statusesOf = (site: Site, exchanges: string[]) => exchanges.map((exchange) => site.status(exchange));
 
-function guarded(): Site {
+function restricted(): Site {
   const site = new Site();
   site.establish("old");
   site.call({ as: "first", text: "bad" });
@@ -13,7 +13,7 @@ function guarded(): Site {
 }
 
 test("twenty fresh accounts that repeat and vary a failing input cost one server, also across a restart", () => {
-  const site = guarded();
+  const site = restricted();
   for (const [index, as] of fresh(20).entries()) {
     if (index === 10) site.restart(site.checkpoint());
     site.work(500);
@@ -45,7 +45,7 @@ test("the victims of one poisoned object cost one server, although they are esta
 });
 
 test("a full lane answers 503 at once, and established callers do not need it", () => {
-  const site = guarded();
+  const site = restricted();
   site.isStalled = true;
   const exchanges = fresh(12).map((as) => site.send({ as }));
   expect(statusesOf(site, exchanges).filter((status) => status === 503)).toHaveLength(3);
@@ -59,7 +59,7 @@ test("a full lane answers 503 at once, and established callers do not need it", 
 });
 
 test("a request that was shed has no effect, and its retry is served under the same key", () => {
-  const site = guarded();
+  const site = restricted();
   site.isStalled = true;
   const slow = site.send({ as: "slow" });
   const waiting = site.send({ as: "waiting", key: "k" });
@@ -72,14 +72,14 @@ test("a request that was shed has no effect, and its retry is served under the s
 });
 
 test("an account that was made during the attack takes the lane, however many requests it has sent", () => {
-  const site = guarded();
+  const site = restricted();
   site.establish("sybil");
   site.call({ as: "sybil", text: "bad too" });
   expect(site.discards).toBe(1);
 });
 
-test("the guard ends ten minutes after the last failure", () => {
-  const site = guarded();
+test("the restriction ends ten minutes after the last failure", () => {
+  const site = restricted();
   site.pass(600_000);
   const before = site.shadowRuns.length;
   expect(site.call({ as: "new" }).status).toBe(200);
@@ -137,7 +137,7 @@ test("fresh accounts that go on to other operations cost no further server, and 
 
 test("the backlog after a discarded server is not shed, but a later one is", () => {
   const refusedOfBurst = (afterMs: number): number => {
-    const site = guarded();
+    const site = restricted();
     site.work(afterMs);
     const before = site.dispatches.length;
     const exchanges = Array.from({ length: 800 }, () => site.send({ as: "old", operation: "get" }));
@@ -153,7 +153,7 @@ test("the backlog after a discarded server is not shed, but a later one is", () 
 });
 
 test("when the backlog of a failover looks like an overload, nobody is refused", () => {
-  const site = guarded();
+  const site = restricted();
   site.call({ as: { client: "alice" }, operation: "get" });
   site.processor = starving;
   const read = (as: string, index: number) => site.send({ as, operation: "get", address: `198.51.100.${index}` });
