@@ -166,7 +166,7 @@ const planted = step(async () => {
   await api.effects.setCall.mutate({ name: "carrier", address: `http://127.0.0.1:${http}/carrier`, secret: null });
   await cluster.subscribe(alerts);
   for (const client of ["to-block", "to-unblock"]) await cluster.addClient(client);
-  await api.hosts.block.mutate({ host: "to-unblock", reason });
+  await api.blocks.block.mutate({ host: "to-unblock", reason });
   for (const role of roles.filter((each) => each !== "approver")) {
     const { token } = await api.tokens.create.mutate({ name: role, role });
     tokens.set(role, { url: `http://127.0.0.1:${cluster.portBase + 2}`, key: token });

@@ -23,7 +23,7 @@ const ada = step(async () => {
 check("she is found by address, ID and reference, and the printed command unblocks her", async () => {
   const { principal, token } = await ada();
   const reference = String((await callWith(token)).headers["redoubt-request-id"]);
-  await cluster.api.hosts.block.mutate({ host: principal, reason: "spam" });
+  await cluster.api.blocks.block.mutate({ host: principal, reason: "spam" });
   for (const key of ["Ada@example.org", principal, reference])
     expect(await cluster.api.endUsers.find.mutate({ key })).toMatchObject([
       { principal, sanctions: [{ step: "blocked" }] },
@@ -36,7 +36,7 @@ check("she is found by address, ID and reference, and the printed command unbloc
 
 check("in the console, she is logged out while blocked and then unblocked", async () => {
   const { principal, token } = await ada();
-  await cluster.api.hosts.block.mutate({ host: principal, reason: "stolen phone" });
+  await cluster.api.blocks.block.mutate({ host: principal, reason: "stolen phone" });
   await inBrowser(async (page) => {
     await logIn(page, cluster.access);
     await page.getByRole("searchbox").fill(ADA.email);

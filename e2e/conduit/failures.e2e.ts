@@ -126,7 +126,7 @@ check("a corrected version lifts the pause and closes the incidents", [paused], 
   const { readers, slug } = await scene();
   writeConduitWith(folderOf(2), [], 2);
   await cluster.redoubt("app", "deploy", folderOf(2));
-  await until("the end of the pause", LIMIT_MS, async () => (await cluster.api.hosts.list.query()).length === 0);
+  await until("the end of the pause", LIMIT_MS, async () => (await cluster.api.blocks.list.query()).length === 0);
   expect((await comment(readers[0], slug, "Hello {{email}}")).json.comment.body).toBe("Hello {{email}}");
   const open = async () => (await incidentsOf(/ fails on stored data/)).filter(({ closedAt }) => closedAt === null);
   await expect.poll(open, { timeout: 5_000 }).toEqual([]);

@@ -41,7 +41,7 @@ export function checkHonestLoad(cluster: LocalCluster, caller: Caller, requests:
     return `${(requests / seconds).toFixed(0)} a second, p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, the longest ${at(1)} ms, ${later} retries, load ${loadavg()[0]?.toFixed(0)}`;
   });
   check("the load causes no block, signature, quarantine or discarded server", [loaded], async () => {
-    const [hosts, signatures] = [await cluster.api.hosts.list.query(), await cluster.api.signatures.list.query()];
+    const [hosts, signatures] = [await cluster.api.blocks.list.query(), await cluster.api.signatures.list.query()];
     const quarantine = await cluster.quarantine();
     const discarded = await discards(cluster);
     expect({ hosts, signatures, quarantine, discarded }).toStrictEqual(NOBODY);

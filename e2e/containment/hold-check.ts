@@ -247,7 +247,7 @@ async function consequencesOf(
   cluster: LocalCluster,
   { client, owner, requestId }: Held,
 ): Promise<{ blocked: number; signatures: number }> {
-  const [hosts, signatures] = [await cluster.api.hosts.list.query(), await cluster.api.signatures.list.query()];
+  const [hosts, signatures] = [await cluster.api.blocks.list.query(), await cluster.api.signatures.list.query()];
   return {
     blocked: hosts.filter((block) => block.client === client || block.host === owner.localAddress).length,
     signatures: signatures.filter((signature) => signature.requestId === requestId).length,

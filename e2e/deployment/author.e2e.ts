@@ -40,7 +40,7 @@ function checkProduction(cluster: LocalCluster, sign: Sign) {
     const { status, json, text } = await sign("missing", "hello");
     expect([status, json.detail], text).toStrictEqual([500, "Nothing was changed. The request is kept for review."]);
     expect((await sign("small", "hello")).json).toBe(1);
-    expect(await cluster.api.hosts.list.query()).toStrictEqual([]);
+    expect(await cluster.api.blocks.list.query()).toStrictEqual([]);
     expect(await cluster.api.signatures.list.query()).toStrictEqual([]);
     await until("the error in the quarantine", LIMIT_MS, async () => {
       const kept = JSON.stringify(await cluster.api.quarantine.item.query({ requestId: json.requestId }));

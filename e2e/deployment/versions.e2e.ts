@@ -58,7 +58,7 @@ async function tripBreaker(cluster: LocalCluster, clients: Caller[], folder: str
 
 async function assertNobodyHarmed(cluster: LocalCluster, clients: Caller[]) {
   await until("blocks and signatures taken back", 5_000, async () => {
-    expect(await cluster.api.hosts.list.query()).toStrictEqual([]);
+    expect(await cluster.api.blocks.list.query()).toStrictEqual([]);
     expect(await cluster.api.signatures.list.query()).toStrictEqual([]);
     return true;
   });

@@ -50,7 +50,7 @@ export function checkTrial(cluster: LocalCluster, caller: Caller, application: s
       const open = JSON.stringify(await cluster.api.incidents.list.query({ limit: 50, openOnly: true }));
       return Object.keys(MISTAKES).every((operation) => open.includes(`${operation} is on trial`));
     });
-    expect(await cluster.api.hosts.list.query()).toStrictEqual([]);
+    expect(await cluster.api.blocks.list.query()).toStrictEqual([]);
     expect(await cluster.api.signatures.list.query()).toStrictEqual([]);
   });
   check("the corrected version serves the same idempotency keys", mistakes, async () => {

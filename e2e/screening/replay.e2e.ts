@@ -42,7 +42,7 @@ async function observe() {
     cluster.api.state.show.query({ object: `account/${CUSTOMER}` }),
     cluster.api.cluster.events.query({ limit: 500 }),
     cluster.api.quarantine.list.query({}),
-    cluster.api.hosts.list.query(),
+    cluster.api.blocks.list.query(),
     cluster.api.applications.status.query(),
   ]);
   const { servers } = await cluster.status();

@@ -80,11 +80,11 @@ test("@slow the Replace dialog stays open while its replica goes down and up", a
 
 test("@slow Enter waits for the preview, and a cancelled reason does not return", async ({ page, cluster }) => {
   const host = "203.0.113.9";
-  await cluster.api.hosts.block.mutate({ host, reason: "a test of forms" });
+  await cluster.api.blocks.block.mutate({ host, reason: "a test of forms" });
   await openLive(page, "/blocks");
   const dialog = page.getByRole("dialog");
   const row = page.getByRole("row", { name: host, includeHidden: true });
-  const release = await holdBack(page, "hosts.preview");
+  const release = await holdBack(page, "blocks.preview");
   await row.getByRole("button").click();
   await dialog.getByLabel("Reason").fill("not meant");
   await dialog.getByRole("button", { name: "Cancel" }).click();

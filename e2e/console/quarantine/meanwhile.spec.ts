@@ -79,7 +79,7 @@ test("@long a rule that has changed since it was shown is not enforced or remove
 
 test("@long the block dialog names the block that it would shorten", async ({ page, cluster }) => {
   const [host, dialog] = ["198.51.100.88", page.getByRole("dialog")];
-  await cluster.api.hosts.block.mutate({ host, reason: "card fraud", forMs: null });
+  await cluster.api.blocks.block.mutate({ host, reason: "card fraud", forMs: null });
   await openLive(page, "/blocks");
   await page.getByRole("button", { name: "Block…" }).click();
   await dialog.getByLabel("Client, address or network").fill(host);
@@ -90,10 +90,10 @@ test("@long the block dialog names the block that it would shorten", async ({ pa
   await dialog.getByLabel("Reason").fill(reason);
   await dialog.getByRole("button", { name: "Block", exact: true }).click();
   await expect(dialog).toHaveCount(0);
-  expect(await cluster.api.hosts.list.query()).toContainEqual(
+  expect(await cluster.api.blocks.list.query()).toContainEqual(
     expect.objectContaining({ host, until: expect.any(String) }),
   );
-  await cluster.api.hosts.unblock.mutate({ host, reason });
+  await cluster.api.blocks.unblock.mutate({ host, reason });
 });
 
 test("@long a disabled administrator's tokens and links end", async ({ page, browser, cluster }) => {

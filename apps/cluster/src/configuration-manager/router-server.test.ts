@@ -185,7 +185,7 @@ describe("tRPC", () => {
 
   async function refusalOf(input: string): Promise<[status: number, message: string]> {
     const headers = { authorization: `Bearer ${adminToken}`, "content-type": "application/json" };
-    const response = await fetch(`${server.url}/trpc/hosts.block`, {
+    const response = await fetch(`${server.url}/trpc/blocks.block`, {
       method: "POST",
       headers,
       body: `{"json":${input}}`,

@@ -148,6 +148,12 @@ describe("audit (I12)", () => {
     expect(audited).toMatchObject([{ action: "quarantine.release", subject: "2 requests" }]);
   });
 
+  it("records blocks under the action that stored entries have", async () => {
+    const { caller, audited } = callerFor(person("admin"));
+    await caller.blocks.unblock({ host: "192.0.2.7", reason: "a test" });
+    expect(audited).toMatchObject([{ action: "hosts.unblock", subject: "192.0.2.7" }]);
+  });
+
   it("keeps verification codes out of the log", async () => {
     const own = recordingPort({ subscriptions: async () => [{ subscriptionId: "s1" } as never] });
     const { caller, audited } = callerFor(person("viewer"), own);

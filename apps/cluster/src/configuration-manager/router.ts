@@ -67,7 +67,7 @@ import type { Approvals } from "./quarantine/approvals/approvals.ts";
 import type { ApprovalNotices } from "./quarantine/approvals/notices.ts";
 import { approvalProcedures } from "./quarantine/approvals/procedures.ts";
 import { backtestProcedures } from "./quarantine/backtest/procedures.ts";
-import { hostProcedures } from "./quarantine/blocks/procedures.ts";
+import { blockProcedures } from "./quarantine/blocks/procedures.ts";
 import { quarantineProcedures } from "./quarantine/review/procedures.ts";
 import { Replays } from "./quarantine/review/replays.ts";
 import { ruleProcedures } from "./quarantine/rules/procedures.ts";
@@ -129,6 +129,7 @@ export function administrationRouter(
     audit: auditProcedures(audit),
     backtests: backtestProcedures(rules.backtests),
     backups: backupProcedures(backups),
+    blocks: blockProcedures(manager.blocks, signatures),
     clients: clientProcedures(manager.clients),
     cluster: clusterProcedures(new ClusterView(manager, backups), manager.traffic, manager.feed),
     config: configProcedures(manager.configuration.settings),
@@ -146,7 +147,6 @@ export function administrationRouter(
       checks,
       new ChangeFeed({ history, timeline, applications: manager.applications }),
     ),
-    hosts: hostProcedures(manager.blocks, signatures),
     incidents: incidentProcedures(new IncidentRecords(database, (finding) => alerts.silences.until(finding))),
     isolation: isolationProcedures(manager.isolation),
     jobs: jobProcedures(manager.jobs),

@@ -9,7 +9,7 @@ type Subject =
   | "degrees"
   | "quarantine"
   | "approvals"
-  | "hosts"
+  | "blocks"
   | "signatures"
   | "incidents"
   | "state"
@@ -33,9 +33,9 @@ export const touchedBy: Record<FeedEventKind, readonly Subject[]> = {
   "degree.progress": ["degrees", "cluster"],
   "quarantine.added": ["quarantine", "requests"],
   "quarantine.changed": ["quarantine", "requests", "approvals"],
-  "host.blocked": ["hosts", "quarantine"],
-  "host.unblocked": ["hosts", "quarantine"],
-  "block.withheld": ["hosts"],
+  "host.blocked": ["blocks", "quarantine"],
+  "host.unblocked": ["blocks", "quarantine"],
+  "block.withheld": ["blocks"],
   "incident.opened": ["incidents"],
   "incident.closed": ["incidents"],
   "epoch.opened": ["state", "masters"],

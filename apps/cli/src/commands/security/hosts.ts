@@ -5,8 +5,8 @@ import { print, printJson, printTable, shortened } from "../../output.ts";
 import { type CommonOptions, duration, subcommand, withCommonOptions } from "../shared-options.ts";
 
 type Kind = "client" | "address";
-type Blocks = Awaited<ReturnType<Administration["hosts"]["blocks"]["query"]>>;
-type Policy = Awaited<ReturnType<Administration["hosts"]["policy"]["query"]>>["policy"];
+type Blocks = Awaited<ReturnType<Administration["blocks"]["show"]["query"]>>;
+type Policy = Awaited<ReturnType<Administration["blocks"]["policy"]["query"]>>["policy"];
 
 interface SenderOptions extends CommonOptions {
   readonly client?: boolean;
@@ -31,13 +31,13 @@ export function registerHosts(program: Command): void {
   const hosts = program.command("block").description("manage blocked clients and addresses, and the allow list");
   const list = hosts.command("list", { isDefault: true }).description("list blocks and their causes");
   withCommonOptions(list).action(async (options: CommonOptions) => {
-    if (options.json) return printJson(await apiOf(options.data).hosts.list.query());
-    printBlocks(await apiOf(options.data).hosts.blocks.query());
+    if (options.json) return printJson(await apiOf(options.data).blocks.list.query());
+    printBlocks(await apiOf(options.data).blocks.show.query());
   });
   const allowList = hosts.command("allow-list").description("manage the callers to which no block applies");
   subcommand(allowList, "show", "list the allow list, whose entries override all blocks").action(
     async (options: CommonOptions) => {
-      const { allowed } = await apiOf(options.data).hosts.blocks.query();
+      const { allowed } = await apiOf(options.data).blocks.show.query();
       if (options.json) return printJson(allowed);
       printTable(
         ["allowed", "name", "since", "until", "by", "reason"],
@@ -92,7 +92,7 @@ function registerOrders(hosts: Command, allowList: Command): void {
   )
     .option("--replace", "replace an earlier manual block even if that would last longer")
     .action(async (host: string, options: OrderOptions) => {
-      const block = await apiOf(options.data).hosts.block.mutate({
+      const block = await apiOf(options.data).blocks.block.mutate({
         ...orderOf(host, options),
         replace: options.replace,
       });
@@ -107,7 +107,7 @@ function registerOrders(hosts: Command, allowList: Command): void {
       .description("add a client, an address, or a network such as 192.0.2.0/24 to the allow list"),
     "allowed from the command line",
   ).action(async (host: string, options: OrderOptions) => {
-    const entry = await apiOf(options.data).hosts.allow.mutate(orderOf(host, options));
+    const entry = await apiOf(options.data).blocks.allow.mutate(orderOf(host, options));
     if (options.json) return printJson(entry);
     const end = entry.until === null ? "until it is removed" : `until ${entry.until}`;
     print(`${named(entry)} is on the allow list ${end}; its requests are still tested`);
@@ -120,7 +120,7 @@ function registerLifting(hosts: Command, allowList: Command): void {
     hosts.command("remove <name>").description("lift all blocks of one client or one address"),
     "unblocked from the command line",
   ).action(async (host: string, options: SenderOptions) => {
-    const { confirmedBy, lifted, stays } = await apiOf(options.data).hosts.unblock.mutate({
+    const { confirmedBy, lifted, stays } = await apiOf(options.data).blocks.unblock.mutate({
       host,
       kind: kindOf(options),
       reason: options.reason,
@@ -135,7 +135,7 @@ function registerLifting(hosts: Command, allowList: Command): void {
       .description("remove an entry from the allow list, so that its blocks apply again"),
     "taken off the allow list from the command line",
   ).action(async (host: string, options: SenderOptions) => {
-    const { confirmedBy, lifted, stays } = await apiOf(options.data).hosts.disallow.mutate({
+    const { confirmedBy, lifted, stays } = await apiOf(options.data).blocks.disallow.mutate({
       host,
       kind: kindOf(options),
       reason: options.reason,
@@ -160,7 +160,7 @@ function registerPolicy(hosts: Command): void {
     .addArgument(new Argument("[policy]", "the new policy").choices(Object.keys(POLICIES)))
     .option("--reason <text>", "reason to record in the audit log", "set from the command line")
     .action(async (policy: Policy | undefined, { data, json, reason }: CommonOptions & { readonly reason: string }) => {
-      const result = await administer(data, ({ hosts: procedures }) =>
+      const result = await administer(data, ({ blocks: procedures }) =>
         policy === undefined ? procedures.policy.query() : procedures.setPolicy.mutate({ policy, reason }),
       );
       if (json) return printJson(result);

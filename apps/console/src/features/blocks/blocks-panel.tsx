@@ -20,7 +20,7 @@ export function BlocksPanel() {
   const trpc = useTRPC();
   const [filters] = useQueryStates(blockFilters);
   // Polled, because no event reports an expiry or a change of the allow list.
-  const { data, error } = useQuery({ ...trpc.hosts.blocks.queryOptions(), refetchInterval: beatMs });
+  const { data, error } = useQuery({ ...trpc.blocks.show.queryOptions(), refetchInterval: beatMs });
   const mayBlock = usePermission("host.block");
   const mayAllow = usePermission("host.allow");
   return (
@@ -54,7 +54,7 @@ export function BlocksPanel() {
 
 const rowsMax = 200;
 
-function Lists({ data, filters }: { data: Answers["hosts"]["blocks"]; filters: BlockFilters }) {
+function Lists({ data, filters }: { data: Answers["blocks"]["show"]; filters: BlockFilters }) {
   const blocks = data.blocks.filter((block) => matches(filters, block, block.causes));
   const allowed = data.allowed.filter((entry) => matches(filters, entry, [{ requestId: null, reason: entry.reason }]));
   const shown = blocks.slice(0, rowsMax);

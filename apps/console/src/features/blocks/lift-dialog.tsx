@@ -19,16 +19,16 @@ interface LiftDialogProps {
 export function LiftDialog({ verb, sender, onClose }: LiftDialogProps) {
   const trpc = useTRPC();
   const preview = useQuery({
-    ...trpc.hosts.preview.queryOptions({ verb, host: sender.name, kind: sender.kind }),
+    ...trpc.blocks.preview.queryOptions({ verb, host: sender.name, kind: sender.kind }),
     ...fixedPreview,
   });
   const [button, title] =
     verb === "unblock"
       ? ["Unblock", `Unblock ${nameOf(sender)}`]
       : ["Remove", `Remove ${nameOf(sender)} from the allow list`];
-  const options = useRefresh(trpc.hosts.blocks.queryKey(), onClose);
-  const unblock = useMutation(trpc.hosts.unblock.mutationOptions(options));
-  const disallow = useMutation(trpc.hosts.disallow.mutationOptions(options));
+  const options = useRefresh(trpc.blocks.show.queryKey(), onClose);
+  const unblock = useMutation(trpc.blocks.unblock.mutationOptions(options));
+  const disallow = useMutation(trpc.blocks.disallow.mutationOptions(options));
   const lift = verb === "unblock" ? unblock : disallow;
   const send = (reason: string) => {
     const order = { host: sender.name, kind: sender.kind, reason, previewId: preview.data?.previewId };

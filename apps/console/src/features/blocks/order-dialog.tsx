@@ -37,15 +37,15 @@ export function OrderDialog({ verb, onClose }: { verb: OrderVerb; onClose: () =>
   const form = useForm({ host: "", forMs: "1d", reason: "", shortened: "" });
   const { host, forMs: duration, shortened } = form.values;
   const isEndless = duration.trim() === "forever";
-  const options = useRefresh(trpc.hosts.pathKey(), onClose);
-  const block = useMutation(trpc.hosts.block.mutationOptions(options));
-  const allow = useMutation(trpc.hosts.allow.mutationOptions(options));
+  const options = useRefresh(trpc.blocks.pathKey(), onClose);
+  const block = useMutation(trpc.blocks.block.mutationOptions(options));
+  const allow = useMutation(trpc.blocks.allow.mutationOptions(options));
   const order = verb === "block" ? block : allow;
   const name = host.trim();
 
   const terms = { host: name, forMs: isEndless ? null : msOf(duration), replace: name !== "" && shortened === name };
   const { data: existing } = useQuery({
-    ...trpc.hosts.previewOrder.queryOptions({ verb, ...terms }),
+    ...trpc.blocks.previewOrder.queryOptions({ verb, ...terms }),
     enabled: name !== "",
     retry: false,
     gcTime: 0,

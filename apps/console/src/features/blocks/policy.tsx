@@ -13,7 +13,7 @@ import { Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { usePermission } from "../shell/use-permission";
 
-type Policy = Answers["hosts"]["policy"]["policy"];
+type Policy = Answers["blocks"]["policy"]["policy"];
 
 const effects: Readonly<Record<Policy, string>> = {
   gradual:
@@ -23,7 +23,7 @@ const effects: Readonly<Record<Policy, string>> = {
 
 export function SanctionPolicy() {
   // Polled, because no event reports a change.
-  const { data, error } = useQuery({ ...useTRPC().hosts.policy.queryOptions(), refetchInterval: beatMs });
+  const { data, error } = useQuery({ ...useTRPC().blocks.policy.queryOptions(), refetchInterval: beatMs });
   const mayChange = usePermission("host.block");
 
   const other = data?.policy === "strict" ? "gradual" : "strict";
@@ -51,9 +51,9 @@ function PolicyDialog({ policy, onClose }: { policy: Policy; onClose: () => void
   const trpc = useTRPC();
 
   const change = useMutation(
-    trpc.hosts.setPolicy.mutationOptions({
+    trpc.blocks.setPolicy.mutationOptions({
       onSuccess: ({ isApplied }) => isApplied && onClose(),
-      onSettled: useRefresh(trpc.hosts.policy.queryKey()).onSettled,
+      onSettled: useRefresh(trpc.blocks.policy.queryKey()).onSettled,
     }),
   );
   return (

@@ -28,27 +28,34 @@ const orderInput = z.object({
 const blockInput = orderInput.extend({ replace: z.boolean().optional() });
 const unblockInput = senderInput.extend({ previewId: identifierInput.optional() });
 const policyInput = z.object({ policy: z.enum(sanctionPolicies), reason: reasonInput });
-const about = ({ host, reason }: { host: string; reason: string }) => ({ subject: host, reason });
+/** Stored audit entries name these actions `hosts.*`. */
+const about =
+  (verb: string) =>
+  ({ host, reason }: { host: string; reason: string }) => ({ action: `hosts.${verb}`, subject: host, reason });
 
-export const hostProcedures = (blocks: Blocks, signatures: Signatures) => ({
+export const blockProcedures = (blocks: Blocks, signatures: Signatures) => ({
   list: read("metadata.read").query(() => blocks.hosts()),
-  blocks: read("metadata.read").query(() => blocks.show()),
+  show: read("metadata.read").query(() => blocks.show()),
   preview: read("metadata.read")
     .input(senderInput.omit({ reason: true }).extend({ verb: z.enum(["unblock", "disallow"]) }))
     .query(({ input }) => (input.verb === "unblock" ? blocks.previewUnblock(input) : blocks.previewDisallow(input))),
-  unblock: change("host.unblock", unblockInput, about).mutation(({ ctx, input }) => blocks.unblock(input, ctx.actor)),
+  unblock: change("host.unblock", unblockInput, about("unblock")).mutation(({ ctx, input }) =>
+    blocks.unblock(input, ctx.actor),
+  ),
   previewOrder: read("metadata.read")
     .input(blockInput.omit({ reason: true }).extend({ verb: z.enum(["block", "allow"]) }))
     .query(({ input }) => blocks.previewOrder(input.verb, input)),
-  block: change("host.block", blockInput, about).mutation(async ({ ctx, input }) => {
+  block: change("host.block", blockInput, about("block")).mutation(async ({ ctx, input }) => {
     const block = await blocks.block(input, ctx.actor);
     if (block.notes) ctx.summarise(`Block ${block.name}. ${block.notes.join(" ")}`);
     return block;
   }),
-  allow: change("host.allow", orderInput, about).mutation(({ ctx, input }) => blocks.allow(input, ctx.actor)),
-  disallow: change("host.allow", senderInput, about).mutation(({ ctx, input }) => blocks.disallow(input, ctx.actor)),
-  policy: read("metadata.read").query(() => signatures.policy),
-  setPolicy: change("host.block", policyInput, ({ policy, reason }) => ({ subject: policy, reason })).mutation(
-    ({ ctx, input }) => signatures.setPolicy(input.policy, ctx.actor),
+  allow: change("host.allow", orderInput, about("allow")).mutation(({ ctx, input }) => blocks.allow(input, ctx.actor)),
+  disallow: change("host.allow", senderInput, about("disallow")).mutation(({ ctx, input }) =>
+    blocks.disallow(input, ctx.actor),
   ),
+  policy: read("metadata.read").query(() => signatures.policy),
+  setPolicy: change("host.block", policyInput, ({ policy, reason }) =>
+    about("setPolicy")({ host: policy, reason }),
+  ).mutation(({ ctx, input }) => signatures.setPolicy(input.policy, ctx.actor)),
 });

@@ -8,8 +8,8 @@ export const metadata: Metadata = { title: "Blocks" };
 export default async function BlocksPage() {
   const { queryClient, trpc } = await manager();
   await Promise.all([
-    queryClient.prefetchQuery(trpc.hosts.blocks.queryOptions()),
-    queryClient.prefetchQuery(trpc.hosts.policy.queryOptions()),
+    queryClient.prefetchQuery(trpc.blocks.show.queryOptions()),
+    queryClient.prefetchQuery(trpc.blocks.policy.queryOptions()),
   ]);
   return (
     <HydrationBoundary state={dehydrate(queryClient)}>
