@@ -133,7 +133,7 @@ async function pointAt(data, from, to) {
   const timer = setInterval(sample, SAMPLE_MS);
   await transfers("limited", sampledFrom, to).finally(() => clearInterval(timer));
   sample();
-  const { horizon, hold } = await session.cluster("limited").redoubt("retention", "show");
+  const { horizon, hold } = await session.cluster("limited").redoubt("history", "retention", "show");
   if (hold !== null) session.print(`limited: history is kept beyond its limit. ${hold.text}`);
   return { requests: to, horizonSlot: horizon?.slot ?? 0, disk: meanOf(samples.disk), memory: meanOf(samples.memory) };
 }
@@ -141,7 +141,7 @@ async function pointAt(data, from, to) {
 async function measureLevel() {
   // With the default window of a day nothing would be dropped, and with the default period nothing scrubbed.
   const data = await start("limited", ["idempotencyWindowMs=10000", `scrubPeriodMs=${scrubPeriodMs}`]);
-  await session.cluster("limited").redoubt("retention", "set", "--max-size", `${limitMib}MiB`);
+  await session.cluster("limited").redoubt("history", "retention", "set", "--max-size", `${limitMib}MiB`);
   const money = (await load("limited", "money")).outcome;
   const early = await pointAt(data, 0, first);
   const late = await pointAt(data, first, requests);

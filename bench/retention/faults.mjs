@@ -66,7 +66,7 @@ function flipAndAwaitRepair(path, position, limitMs) {
 export async function flipBits(cluster, server, limitMs) {
   const journal = journalOf(cluster.data, server);
   // A move of the horizon would remove the damage without a repair.
-  await cluster.redoubt("retention", "off");
+  await cluster.redoubt("history", "retention", "off");
   await until("the horizon did not come to rest", limitMs, async () => {
     const { horizon, movingTo } = await cluster.api.retention.show.query();
     return movingTo === null && horizon?.slot === baseOf(journal).horizon.slot;

@@ -78,7 +78,7 @@ export class Table {
 
   /** A replica's journal: its size now, and its records at the last start. @param {string} replica */
   async journalOf(replica) {
-    const { replicas } = await this.#session.cluster(this.name).redoubt("retention");
+    const { replicas } = await this.#session.cluster(this.name).redoubt("history", "retention");
     const files = readdirSync(join(this.#folder, "nodes"), { recursive: true, encoding: "utf8" });
     const log = readFileSync(join(this.#folder, "logs", `${replica}.log`), "utf8").split("\n");
     const { records, replayed } = JSON.parse(log.findLast((line) => line.includes('"journal replayed"')) ?? "{}");

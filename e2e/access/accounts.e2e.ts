@@ -72,7 +72,7 @@ async function press(page: Page, button: string, fields: Record<string, string>,
 
 const mailIsSetUp = check("the operator sets up mail", async () => {
   await setMailServer(cluster, smtpPort, "site@example.org");
-  await cluster.redoubt("effects", "mail", "codes", "--domains", "example.org");
+  await cluster.redoubt("effect", "mail", "codes", "--domains", "example.org");
   await call("register", BOB);
 });
 
@@ -120,7 +120,7 @@ const erased = check("a deleted account's address is in no file after the stated
     LIMIT_MS,
     () => filesWith(join(cluster.data, "postgres"), ADA.email)[0],
   );
-  await cluster.redoubt("retention", "set", "--max-age", "20s");
+  await cluster.redoubt("history", "retention", "set", "--max-age", "20s");
   await until("no incident is open", LIMIT_MS, async () => {
     const open = JSON.stringify(await cluster.api.incidents.groups.query({ limit: 9, state: "open" }));
     if (open.includes('"title"')) throw new Error(open);
@@ -128,7 +128,7 @@ const erased = check("a deleted account's address is in no file after the stated
   });
   expect((await call("leave", {}, token)).status).toBe(200);
   const deletedAt = Date.now();
-  const { erasedWithinMs } = await cluster.redoubt("retention");
+  const { erasedWithinMs } = await cluster.redoubt("history", "retention");
   await until("the bound has passed", 2 * LIMIT_MS, () => Date.now() > deletedAt + erasedWithinMs);
   expect(filesWith(cluster.data, ADA.email)).toEqual([]);
   await cluster.redoubt("backup", backupFile());

@@ -12,7 +12,7 @@ const PASSWORD = "a long enough password";
 export function checkPeople(cluster: LocalCluster) {
   const url = () => `http://127.0.0.1:${cluster.portBase + 1}`;
   const browser = new Browser(url);
-  const people = (...args: string[]) => cluster.redoubt("people", ...args);
+  const people = (...args: string[]) => cluster.redoubt("user", ...args);
   const logIn = () => browser.ask("auth/sign-in/email", { email: EMAIL, password: PASSWORD });
   const whoAmI = () => browser.ask("trpc/cluster.whoAmI");
 
@@ -51,6 +51,6 @@ export function checkPeople(cluster: LocalCluster) {
     const all = await people("list");
     expect(all.find((each: { email: string }) => each.email === EMAIL).state).toBe("disabled");
     const { email } = all.find((each: { role: string }) => each.role === "admin");
-    expect((await cluster.command(["people", "disable", email])).code).toBe(1);
+    expect((await cluster.command(["user", "disable", email])).code).toBe(1);
   });
 }

@@ -36,7 +36,7 @@ function saved(name: string, content: string): string {
 }
 
 const tokenFor = (role: string) =>
-  step(async () => saved(role, (await cluster.redoubt("token", "create", role, "--role", role)).token));
+  step(async () => saved(role, (await cluster.redoubt("token", "add", role, "--role", role)).token));
 const [admin, viewer] = [tokenFor("admin"), tokenFor("viewer")];
 
 /** Runs `redoubt` where there is no data folder. */
@@ -77,7 +77,7 @@ check("errors name the wrong certificate, token or role", async () => {
   expect(await remotely("app", "check", folders.make(3, []), "--token-file", await viewer())).toMatchObject(
     refusal("Your role (viewer) may not do this"),
   );
-  expect(await remotely("token", "create", "more")).toMatchObject(refusal("on the manager's host"));
+  expect(await remotely("token", "add", "more")).toMatchObject(refusal("on the manager's host"));
 });
 
 async function scrape(token: string): Promise<{ status: number | undefined; body: string }> {

@@ -152,9 +152,9 @@ function checkUsers({ cluster, send }: Run, passwordChanged: Need) {
     expect([await noteOf(again), await noteOf(ben)]).toStrictEqual(["Ada's", null]);
   });
   check("a blocked user is refused, and another at the same address is served", [signedIn], async () => {
-    await cluster.redoubt("hosts", "block", `user:${bob.id}`, "--reason", "a test");
+    await cluster.redoubt("block", "add", `user:${bob.id}`, "--reason", "a test");
     expect([(await send("GET /me", bob)).status, (await send("GET /me", ann)).status]).toStrictEqual([403, 200]);
-    await cluster.redoubt("hosts", "unblock", `user:${bob.id}`);
+    await cluster.redoubt("block", "remove", `user:${bob.id}`);
     bodyOf(await send("GET /me", bob));
   });
   check("a deleted account's token and password stop working", [signedIn], async () => {

@@ -251,7 +251,7 @@ describe("schedules, spare servers and lost data", () => {
       redoubt("backup", "schedule", "--every", "1m", "--keep", "1", "--folder", folder, "--key-file", key);
     const nextGood = (after: string | null) =>
       soon("a scheduled backup", async () => {
-        const { lastGood } = await redoubt("backup", "status");
+        const { lastGood } = await redoubt("backup", "list");
         return lastGood?.isScheduled && lastGood.file !== after && lastGood.file;
       });
     await schedule();
@@ -283,7 +283,7 @@ describe("schedules, spare servers and lost data", () => {
         },
       );
     for (const round of [1, 2]) {
-      const rejuvenated = redoubt("rejuvenate", "state-replica-1");
+      const rejuvenated = redoubt("server", "rejuvenate", "state-replica-1");
       await soon(`spare replicas in round ${round}`, async () => (await spares()).includes("state-replica-5"));
       await rejuvenated;
       await soon("no spare replicas", async () => (await spares()) === "");

@@ -67,7 +67,7 @@ const poisoned = check(
     const [, id] =
       /article\/(\w+) \(version 1, last written by user:(\w+) in request/.exec(incident?.timeline[0]?.text ?? "") ?? [];
     expect(slug, incident?.timeline[0]?.text).toContain(id?.slice(0, 12));
-    expect([others, await cluster.redoubt("hosts"), await discards()]).toEqual([[], [], 1]);
+    expect([others, await cluster.redoubt("block"), await discards()]).toEqual([[], [], 1]);
     return incident?.timeline[0]?.text;
   },
 );
@@ -119,7 +119,7 @@ const paused = check("a user's own failing inputs slow and then pause that one o
     confidence: { sentence: expect.stringContaining("Its input is the cause") },
   });
   expect([(await user.logIn()).status, (await user.send("GET", "/api/articles")).status]).toEqual([200, 200]);
-  expect(await cluster.redoubt("hosts")).toMatchObject([{ client: expect.stringMatching(/^user:\w+@add-comment$/) }]);
+  expect(await cluster.redoubt("block")).toMatchObject([{ client: expect.stringMatching(/^user:\w+@add-comment$/) }]);
 });
 
 check("a corrected version lifts the pause and closes the incidents", [paused], async () => {

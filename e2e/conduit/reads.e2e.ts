@@ -136,6 +136,6 @@ check(
       return all.some((title) => title.startsWith("profile fails")) ? all : undefined;
     });
     expect(found.filter((title) => /profile|discarded/.test(title))).toHaveLength(1);
-    expect([await cluster.redoubt("hosts"), await cluster.redoubt("signatures")]).toEqual([[], []]);
+    expect([await cluster.redoubt("block"), await cluster.redoubt("signature")]).toEqual([[], []]);
   },
 );

@@ -72,7 +72,7 @@ test("@long an API token works through the console's address with its own role u
   await expect(row).toContainText("revoked");
   expect(await call(token, "cluster.status")).toBe(401);
 
-  const value = await cluster.redoubt("token", "create", "audit-export", "--role", "auditor", "--expires", "never");
+  const value = await cluster.redoubt("token", "add", "audit-export", "--role", "auditor", "--expires", "never");
   expect(await call(value.token, "tokens.list")).toBe(200);
   await expect(page.getByRole("row", { name: /^audit-export/ })).toContainText("auditor");
 });
@@ -100,7 +100,7 @@ test("@long an object's value needs the permission and a reason, and masks confi
   const printed = await cluster.redoubt("state", "value", "account/950", "--reason", "by command");
   expect(JSON.parse(printed.text)).toMatchObject({ checking: json.checking, holder: "••••••" });
 
-  const viewer = await cluster.redoubt("token", "create", "no-payloads");
+  const viewer = await cluster.redoubt("token", "add", "no-payloads");
   const refused = await fetch(`${cluster.access.url}/api/trpc/state.value`, {
     method: "POST",
     headers: { authorization: `Bearer ${viewer.token}`, "content-type": "application/json" },

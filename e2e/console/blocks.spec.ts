@@ -60,7 +60,7 @@ test("an attacker's block appears live; manual blocks, the allow list and unbloc
   await expect(row).toHaveCount(0);
   expect(await statusFrom(address), "unblocked").toBe(200);
 
-  await cluster.redoubt("hosts", "block", address, "--for", "2s");
+  await cluster.redoubt("block", "add", address, "--for", "2s");
   await expect(row).toBeVisible();
   await expect(row, "its time is over").toHaveCount(0);
 });
@@ -73,7 +73,7 @@ test("a network is blocked, found by the filters and unblocked; a refused block 
     (await call({ ...cluster.caller, localAddress }, "balance", { customer: 7 })).status;
   const names = page.getByRole("table", { name: "Blocked" }).getByRole("rowheader");
   const dialog = page.getByRole("dialog");
-  await cluster.redoubt("hosts", "block", "user:7", "--for", "10m");
+  await cluster.redoubt("block", "add", "user:7", "--for", "10m");
   await openLive(page, "/blocks");
   await page.getByRole("button", { name: "Block…" }).click();
   await dialog.getByLabel("Reason").fill("a scanning network");

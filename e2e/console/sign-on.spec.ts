@@ -51,7 +51,7 @@ test("@long single sign-on grants the role from a claim until an administrator d
   );
   await page.goto("/people");
   await setUp(page, provider);
-  const shown = await cluster.redoubt("people", "sign-on", "show");
+  const shown = await cluster.redoubt("user", "sign-on", "show");
   expect(shown.provider).toEqual({
     issuer: provider.issuer,
     clientId: provider.client.clientId,

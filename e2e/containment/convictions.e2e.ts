@@ -70,7 +70,7 @@ describe("a replica that forges replies", () => {
     "is rebuilt under load, although the manager crashes meanwhile",
     [survived, loadStarted],
     async () => {
-      expect(await cluster.redoubt("convictions", "automatic", "on")).toEqual({ automatic: true });
+      expect(await cluster.redoubt("server", "conviction", "automatic", "on")).toEqual({ automatic: true });
       await awaitConviction(cluster, "the isolation", ({ archiveId }) => archiveId !== null);
       process.kill(cluster.pidOf("configuration-manager-1"), "SIGKILL");
       const { server, archiveId, detail } = await awaitConviction(
@@ -104,9 +104,9 @@ describe("an acceptance test server that fails correct results", () => {
   const cluster = useCluster(["--profile", "basic", ...tolerant], "basic");
 
   check("is archived and replaced, and no client notices", async () => {
-    const { value } = await cluster.attempt("drill", "B2");
+    const { value } = await cluster.attempt("test", "drill", "B2");
     expect(value, value.reason).toMatchObject({ verdict: "detected", replacement: { rebuilt: false } });
-    const { convictions } = await cluster.redoubt("convictions", "list");
+    const { convictions } = await cluster.redoubt("server", "conviction", "list");
     expect(convictions).toMatchObject([
       { component: "acceptance-test-server", proved: true, detail: expect.stringContaining("in the archive") },
     ]);

@@ -69,20 +69,20 @@ function checkOperators() {
   const undeliverable = check("without a destination a delivery fails visibly and is kept", async () => {
     for (const order of [1, 2]) expect((await placeOrder(caller, "place", order, HOUR_MS)).status).toBe(200);
     await awaitCounts(cluster, { receipt: [0, 2], placed: [0, 2], reminder: [2, 0] });
-    const value = await cluster.redoubt("effects", "deliveries", "receipt");
+    const value = await cluster.redoubt("effect", "deliveries", "receipt");
     expect(value.deliveries[0].error).toMatch(/No mail destination is configured/);
     await until("two incidents", LIMIT_MS, async () => (await undelivered(cluster)).join() === "placed,receipt");
   });
   const mailSet = check("the command line sets a mail destination and retries", [undeliverable], async () => {
     await setMailServer(cluster, smtpPort, "alerts@example.org");
-    await cluster.redoubt("effects", "mail", "receipt", "--domains", "example.org", "--from", "shop@example.org");
-    expect((await cluster.redoubt("effects", "retry", "receipt")).count).toBe(2);
+    await cluster.redoubt("effect", "mail", "receipt", "--domains", "example.org", "--from", "shop@example.org");
+    expect((await cluster.redoubt("effect", "retry", "receipt")).count).toBe(2);
     await until("two mails", LIMIT_MS, () => receivers.mails.length === 2);
     const first = receivers.mails.find(({ order }) => order === 1);
     expect([first?.from, first?.to]).toStrictEqual(["shop@example.org", ["buyer1@example.org"]]);
   });
   return check("the command line sets a webhook destination, and the incidents close", [mailSet], async () => {
-    receivers.secret = (await cluster.redoubt("effects", "webhook", "placed", webhookUrl)).secret;
+    receivers.secret = (await cluster.redoubt("effect", "webhook", "placed", webhookUrl)).secret;
     await cluster.api.effects.retry.mutate({ name: "placed" });
     await awaitCounts(cluster, { receipt: [0, 0], placed: [0, 0], reminder: [2, 0] });
     expect(receivers.webhooks.map(({ isSigned }) => isSigned)).toStrictEqual([true, true]);

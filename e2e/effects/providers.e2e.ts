@@ -33,7 +33,7 @@ afterAll(() => provider.close());
 async function withSecret(secret: string, ...words: string[]) {
   const file = join(cluster.data, "secrets", "given");
   writeFileSync(file, secret, { mode: 0o600 });
-  return cluster.redoubt("effects", ...words, file).finally(() => rmSync(file));
+  return cluster.redoubt("effect", ...words, file).finally(() => rmSync(file));
 }
 
 async function run(key: string | undefined, operation: string, input: object) {
@@ -226,11 +226,11 @@ check("the follow-up runs once when the manager is killed while the provider is 
 
 check("a discarded call reports its failure to the follow-up", async () => {
   const invoice = await issue();
-  await cluster.redoubt("effects", "unset", "charge");
+  await cluster.redoubt("effect", "unset", "charge");
   await invoice.pay();
   const failed = () => cluster.api.effects.deliveries.query({ name: "charge", state: "failed" });
   await until("the failure", LIMIT_MS, async () => (await failed()).total === 1);
-  await cluster.redoubt("effects", "discard", "charge", "--reason", "test");
+  await cluster.redoubt("effect", "discard", "charge", "--reason", "test");
   await withSecret(`Bearer ${provider.settings.apiKey}`, "call", "charge", providerUrl, "--credential-file");
   await invoice.endsAs({ status: "unconfirmed", charges: 1, received: 0 });
 });
@@ -273,7 +273,7 @@ check("the next version totals the earlier invoices, refuses their numbers, and 
 });
 
 check("a compromised execution server can neither forge a response or webhook nor read a secret", [shop], async () => {
-  const { stdout } = await cluster.command(["drill", "all", "--json"]);
+  const { stdout } = await cluster.command(["test", "drill", "all", "--json"]);
   const value = JSON.parse(stdout.trim().split("\n").at(-1) ?? "");
   const drills: { drill: string; verdict: string; detectedInMs: number; evidence?: { measured?: string } }[] =
     value.drills;

@@ -75,14 +75,14 @@ const { caller } = cluster;
 beforeAll(async () => {
   await cluster.primary(MANAGER, 2);
   await cluster.redoubt("client", "add", "wanda");
-  await cluster.redoubt("hosts", "block", "198.51.100.7", "--reason", "for the check");
+  await cluster.redoubt("block", "add", "198.51.100.7", "--reason", "for the check");
 });
 
 const failedOver = checkTakeovers(cluster);
 check("clients, blocks and the audit log survive the failovers", [after([failedOver])], async () => {
   const clients = await cluster.redoubt("client", "list");
   expect(clients.some(({ client }: { client: string }) => client === "wanda")).toBe(true);
-  const hosts = await cluster.redoubt("hosts");
+  const hosts = await cluster.redoubt("block");
   assert.ok(JSON.stringify(hosts).includes("198.51.100.7"), JSON.stringify(hosts));
   await cluster.redoubt("audit", "verify");
   const entries = await cluster.api.audit.list.query({ limit: 100 });

@@ -65,7 +65,7 @@ function checkMemory(cluster: LocalCluster, needs: Need[]) {
     await until("trudy's request in the quarantine", LOADED_LIMIT_MS, async () =>
       (await cluster.quarantine()).find(({ client, reason }) => client === "trudy" && reason === "signature"),
     );
-    const hosts = await cluster.redoubt("hosts");
+    const hosts = await cluster.redoubt("block");
     assert.ok(JSON.stringify(hosts).includes("mallory"), JSON.stringify(hosts));
   });
 }

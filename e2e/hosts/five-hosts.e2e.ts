@@ -104,7 +104,7 @@ const rejuvenated = check("an agent and the primary regulator and manager are re
   const names = ["host-4", ...primaries.map(({ name }) => name)];
   expect(names).toHaveLength(3);
   load.startGap();
-  await remotely("rejuvenate", ...names);
+  await remotely("server", "rejuvenate", ...names);
   const now = await cluster.ready();
   const pidIn = ({ nodes, servers }: typeof now, name: string) =>
     [...nodes, ...servers].find((each) => each.name === name)?.pid;
@@ -132,8 +132,8 @@ const scaled = check("replicas grow to one on each host, and shrink again", [rem
 
 const drilled = check("drills compromise an execution server and kill the regulator", [remote], async () => {
   await remotely("config", "set", "drills=true");
-  expect(await remotely("drill", "A1")).toMatchObject({ verdict: "detected" });
-  expect(await remotely("drill", "F4")).toMatchObject({ verdict: "survived" });
+  expect(await remotely("test", "drill", "A1")).toMatchObject({ verdict: "detected" });
+  expect(await remotely("test", "drill", "F4")).toMatchObject({ verdict: "survived" });
 });
 
 const SECRETS = [
@@ -148,7 +148,7 @@ async function probeAndIsolate() {
   const targets = await targetsOn(cluster, joinedHost, server, marker);
   const reached = await probeOn(joinedHost, server, targets);
   await until("the probe's daemon", LIMIT_MS, () => daemonsOf(marker)[0]);
-  const archive = await remotely<{ archiveId: string; bytes: number }>("isolate", server.name);
+  const archive = await remotely<{ archiveId: string; bytes: number }>("server", "isolate", server.name);
   const read = reached.read.map((file) => relative(joinedHost.data, file));
   const figures = `read ${read.length} of ${targets.files.length} files, wrote ${reached.written.length}`;
   return { server, targets, reached, read, archive, figures, daemons: daemonsOf(marker).length };
@@ -173,7 +173,7 @@ const separated = check(
 check("the archive of the isolated server is exported from its host", async () => {
   const { archive } = await firstProbe();
   const file = join((await remote()).disk, "archive.tar.gz");
-  await remotely("isolated", "export", archive.archiveId, file);
+  await remotely("server", "archive", "export", archive.archiveId, file);
   expect(statSync(file).size).toBe(archive.bytes);
   return `${(archive.bytes / 1e6).toFixed(1)} MB`;
 });

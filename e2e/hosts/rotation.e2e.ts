@@ -90,7 +90,7 @@ async function rotateUnderLoad(host: Host, meanwhile = async (): Promise<void> =
   const startedAt = performance.now();
   let result: Rotated | undefined;
   const figures = await whileMembersWork(active, async () => {
-    [result] = await Promise.all([host.redoubt<Rotated>("rotate", "all"), meanwhile()]);
+    [result] = await Promise.all([host.redoubt<Rotated>("secret", "rotate", "all"), meanwhile()]);
   });
   expect(result?.rotation.phase).toBe("done");
   return { ...(result as Rotated), figures: `${seconds(performance.now() - startedAt)}: ${figures}` };
@@ -110,7 +110,7 @@ const rotated = check("a rotation outlasts a killed manager, and fails no reques
   expect(lockedOut).toEqual([]);
   expect(notReplaced.map(({ subject }) => subject)).toContain("client keys (default)");
   await cluster.ready();
-  const incidents = JSON.stringify(await hosts[0].redoubt("incidents"));
+  const incidents = JSON.stringify(await hosts[0].redoubt("incident", "list"));
   expect(incidents).not.toMatch(/certificate/);
   return figures;
 });
@@ -151,7 +151,7 @@ const returned = check(
     expect(await third.refusal("up", "--detach")).toContain(advice);
     await cluster.join(third, await cluster.invite("host-3"));
     await cluster.ready();
-    expect((await first.redoubt<Rotated>("rotate", "status")).lockedOut).toEqual([]);
+    expect((await first.redoubt<Rotated>("secret", "show")).lockedOut).toEqual([]);
     return figures;
   },
 );

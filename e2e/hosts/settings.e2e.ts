@@ -16,7 +16,7 @@ const ADDRESSES = { first: "127.0.3.1", second: "127.0.3.2" };
 
 const { first, second, startBoth } = await useTwoManagers(ADDRESSES);
 const valuesOf = async (host: Cluster, name: string): Promise<string[]> =>
-  (await host.redoubt("config", "get", name)).values;
+  (await host.redoubt("config", "show", name)).values;
 
 function saved(name: string, text: string): string {
   writeFileSync(join(scratch.data, name), text, { mode: 0o600 });

@@ -80,7 +80,7 @@ describe("bank", () => {
   });
 
   check("the metrics can be scraped with the ServiceMonitor's settings", [installed], async () => {
-    const { token } = await release.redoubt("token", "create", unique("metrics"), "--role", "viewer");
+    const { token } = await release.redoubt("token", "add", unique("metrics"), "--role", "viewer");
     const scraper = await release.adminCaller(token);
     expect((await send(scraper, "/metrics", { method: "GET" })).text).toMatch(/^redoubt_/m);
   });

@@ -36,7 +36,7 @@ export async function expectReplayed(caller: Caller, asked: readonly Asked[]): P
 
 export async function expectEqualMasters(host: Host): Promise<void> {
   type Comparison = { equal: boolean; masters: { reachable: boolean }[] };
-  const compare = () => host.redoubt<Comparison>("masters", "compare");
+  const compare = () => host.redoubt<Comparison>("state", "master", "compare");
   const { equal, masters } = await until("the masters' databases are equal", EQUAL_LIMIT_MS, compare);
   expect([equal, masters.map(({ reachable }) => reachable)]).toEqual([true, [true, true, true]]);
 }

@@ -27,41 +27,41 @@ export function checkAlertCommands(cluster: LocalCluster): void {
         problem: null,
       });
       const address = fileWith("address", "ops@example.org");
-      id = (await cluster.redoubt("subscription", "add", "email", "--address-file", address, "--after", "2h"))
+      id = (await cluster.redoubt("alert", "subscription", "add", "email", "--address-file", address, "--after", "2h"))
         .subscriptionId;
       const code = await until("the code", MAIL_LIMIT_MS, () => /code is (\d+)/.exec(server.mails.join())?.[1]);
-      expect(await cluster.redoubt("subscription", "verify", id, code)).toMatchObject({
+      expect(await cluster.redoubt("alert", "subscription", "verify", id, code)).toMatchObject({
         state: "active",
         afterMinutes: 120,
       });
-      const updated = await cluster.redoubt("subscription", "update", id, "--severity", "critical");
+      const updated = await cluster.redoubt("alert", "subscription", "edit", id, "--severity", "critical");
       expect(updated).toMatchObject({ subscriptionId: id, minimumSeverity: "critical", afterMinutes: 120 });
       const { pause } = await cluster.redoubt("alert", "subscription", "pause", id, "--for", "2h");
       expect(Math.round((Date.parse(pause.until) - Date.now()) / 3_600_000)).toBe(2);
       expect(await cluster.redoubt("alert", "subscription", "resume", id)).toMatchObject({ isPaused: false });
-      expect(await cluster.redoubt("subscription", "test", id)).toMatchObject({ state: "sent" });
+      expect(await cluster.redoubt("alert", "subscription", "test", id)).toMatchObject({ state: "sent" });
       expect(server.mails.at(-1)).toContain("Subject: Redoubt test alert");
     } finally {
       await server.close();
     }
-    expect(await cluster.attempt("subscription", "test", id)).toMatchObject({ code: 1, value: { state: "delayed" } });
-    expect(await cluster.redoubt("subscription", "deliveries", "--limit", "1")).toMatchObject([{ state: "delayed" }]);
-    await cluster.redoubt("subscription", "remove", id);
-    expect(JSON.stringify(await cluster.redoubt("subscription", "list"))).not.toContain(id);
-    expect((await cluster.redoubt("channel", "remove", "email")).mail).toBeNull();
+    expect(await cluster.attempt("alert", "subscription", "test", id)).toMatchObject({ code: 1, value: { state: "delayed" } });
+    expect(await cluster.redoubt("alert", "subscription", "deliveries", "--limit", "1")).toMatchObject([{ state: "delayed" }]);
+    await cluster.redoubt("alert", "subscription", "remove", id);
+    expect(JSON.stringify(await cluster.redoubt("alert", "subscription", "list"))).not.toContain(id);
+    expect((await cluster.redoubt("alert", "channel", "remove", "email")).mail).toBeNull();
   });
 
   check("commands save a secret without showing it, and start and end a silence", async () => {
     const body = ["--body-file", fileWith("body", "To={to}&Body={text}")];
     const header = ["--header-file", fileWith("header", "X-Key: s3cret")];
-    await cluster.redoubt("channel", "sms", "http://127.0.0.1/sms", ...body, ...header);
-    const channels = await cluster.redoubt("channel", "list");
+    await cluster.redoubt("alert", "channel", "sms", "http://127.0.0.1/sms", ...body, ...header);
+    const channels = await cluster.redoubt("alert", "channel", "list");
     expect([channels.sms.header, JSON.stringify(channels).includes("s3cret")]).toEqual(["X-Key", false]);
-    await cluster.redoubt("channel", "remove", "sms");
-    const silence = await cluster.redoubt("silence", "add", "node-2", "--for", "2h", "--reason", "new disk");
+    await cluster.redoubt("alert", "channel", "remove", "sms");
+    const silence = await cluster.redoubt("alert", "silence", "add", "node-2", "--for", "2h", "--reason", "new disk");
     expect(Date.parse(silence.until) - Date.parse(silence.since)).toBe(7_200_000);
-    expect(await cluster.redoubt("silence", "list")).toMatchObject([{ about: "node-2", reason: "new disk" }]);
-    await cluster.redoubt("silence", "end", silence.silenceId);
-    expect(await cluster.redoubt("silence", "list")).toEqual([]);
+    expect(await cluster.redoubt("alert", "silence", "list")).toMatchObject([{ about: "node-2", reason: "new disk" }]);
+    await cluster.redoubt("alert", "silence", "remove", silence.silenceId);
+    expect(await cluster.redoubt("alert", "silence", "list")).toEqual([]);
   });
 }

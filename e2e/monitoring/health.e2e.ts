@@ -222,7 +222,7 @@ test("a master that is back without its database is up, and no fault is tolerate
 test("with a mismatched key the regulator is not rejuvenated, and comes back after a crash", async () => {
   const pid = cluster.pidOf("traffic-regulator-1");
   writeKey(certificates);
-  const refused = await cluster.command(["rejuvenate", "traffic-regulator-1"]);
+  const refused = await cluster.command(["server", "rejuvenate", "traffic-regulator-1"]);
   expect([refused.code, cluster.pidOf("traffic-regulator-1")]).toEqual([1, pid]);
   await eventually("the incident", LIMIT_MS, async () => expect(subjects()).toContain("TLS certificate files"));
   expect(await healthCheck()).toMatchObject({ state: "degraded", problems: [expect.stringContaining("key.pem")] });

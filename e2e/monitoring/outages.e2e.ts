@@ -88,14 +88,14 @@ const outage = (fault: Fault, servers: string[]) => async (run: Run) => {
 
 async function plannedWork({ cluster, critical, heartbeats }: Run) {
   const beats = heartbeats();
-  await cluster.redoubt("maintenance", "begin", "node-2");
+  await cluster.redoubt("node", "maintenance", "add", "node-2");
   const repair = await down(cluster, ["state-replica-2"]);
   await until("a degraded cluster", ALERT_LIMIT_MS, async () => (await health(cluster)).state === "degraded");
   expect((await cluster.attempt("status", "--check")).code).toBe(1);
   await repair();
-  await cluster.redoubt("maintenance", "end", "node-2");
+  await cluster.redoubt("node", "maintenance", "remove", "node-2");
   await cluster.healthy();
-  await cluster.redoubt("rejuvenate", "traffic-regulator-1");
+  await cluster.redoubt("server", "rejuvenate", "traffic-regulator-1");
   await cluster.healthy();
   expect(await cluster.redoubt("status", "--check")).toStrictEqual({ state: "ok", problems: [] });
   expect(critical()).toStrictEqual([]);
@@ -175,7 +175,7 @@ describe("under load", () => {
   const healthy = check("a normal start raises no critical incident, and the heartbeat is accepted", async () => {
     await cluster.healthy();
     const { port } = monitor.address() as AddressInfo;
-    await cluster.redoubt("heartbeat", "set", `http://127.0.0.1:${port}/ping`, "--every", "5s");
+    await cluster.redoubt("alert", "heartbeat", "set", `http://127.0.0.1:${port}/ping`, "--every", "5s");
     const incidents = await cluster.api.incidents.list.query({});
     expect(JSON.stringify(incidents)).not.toMatch(/"critical"|"Failover/);
   });

@@ -114,7 +114,7 @@ check("the exits of temporary servers are logged as ordered", [renewed], async (
   for (const exit of exits) expect(exit).toMatchObject({ level: "info", isOrdered: true });
 });
 const cleaned = check("rejuvenation removes a dormant implant", async () => {
-  const { value } = await cluster.attempt("drill", "A33");
+  const { value } = await cluster.attempt("test", "drill", "A33");
   expect(value.verdict, JSON.stringify(value)).toBe("detected");
 });
 checkHistory([renewed, cleaned]);

@@ -97,10 +97,10 @@ const attempts = [
 ].map((attempt) => checkAttempt(cluster, caller, attempt));
 checkInnocent(caller);
 check("redoubt server violation list lists the violations, and an incident is open", [...attempts], async () => {
-  const value = await cluster.redoubt("attempts");
+  const value = await cluster.redoubt("server", "violation", "list");
   const acts = value.map(({ act }: Json) => act);
   for (const act of ["database", "environment", "process", "network", "read-file"]) assert.ok(acts.includes(act), act);
-  const incidents = await cluster.redoubt("incidents");
+  const incidents = await cluster.redoubt("incident", "list");
   const titles = incidents.map(({ title }: Json) => title);
   assert.ok(
     titles.some((title: string) => /^Sandbox violation/.test(title)),

@@ -35,7 +35,7 @@ function foldersOf(data: string) {
 /** Saves and opens an archive. */
 async function exported(cluster: LocalCluster, archiveId: string) {
   const file = join(cluster.data, `${archiveId}.tar.gz`);
-  const value = await cluster.redoubt("isolated", "export", archiveId, file);
+  const value = await cluster.redoubt("server", "archive", "export", archiveId, file);
   expect(createHash("sha256").update(readFileSync(file)).digest("hex")).toBe(value.sha256);
   const folder = join(cluster.data, "opened");
   rmSync(folder, { recursive: true, force: true });
@@ -68,7 +68,7 @@ beforeAll(async () => {
 let archive: Json;
 
 const archived = check("the policy isolates a compromised server", async () => {
-  await cluster.redoubt("isolated", "policy", "--set", "isolate");
+  await cluster.redoubt("server", "archive", "policy", "--set", "isolate");
   const { status: code } = await attack(cluster, {
     client: "eve",
     address: "127.9.0.5",
@@ -79,7 +79,7 @@ const archived = check("the policy isolates a compromised server", async () => {
     const { underWay, archives } = await cluster.api.isolation.show.query();
     return underWay.length === 0 && archives[0];
   });
-  expect((await cluster.redoubt("isolated", "list")).archives[0].archiveId).toBe(archive.archiveId);
+  expect((await cluster.redoubt("server", "archive", "list")).archives[0].archiveId).toBe(archive.archiveId);
   expect({ by: archive.by, failure: archive.failure, leftOut: archive.leftOut }).toStrictEqual({
     by: "policy",
     failure: null,
@@ -124,7 +124,7 @@ check("a replica is isolated manually under load", async () => {
   return `after ${seconds.toFixed(1)} s; ${answered} requests answered meanwhile`;
 });
 check("isolating a server that holds cluster keys is refused", async () => {
-  const { code } = await cluster.command(["isolate", "state-master-1"]);
+  const { code } = await cluster.command(["server", "isolate", "state-master-1"]);
   expect(code).toBe(1);
 });
 checkShutdown(cluster);

@@ -190,7 +190,7 @@ async function checkAdoptionAndCapture(cluster: LocalCluster, server: Running): 
     return all.every(({ state }) => state === "up") ? all.find(({ name }) => name === server.name) : undefined;
   });
   expect(adopted).toMatchObject({ pid: server.pid, separation: server.separation });
-  await cluster.redoubt("isolate", server.name, "--force");
+  await cluster.redoubt("server", "isolate", server.name, "--force");
   const archive = await until(
     "an archive",
     LIMIT_MS,
@@ -223,7 +223,7 @@ async function checkCluster(cluster: LocalCluster, each: Case, marker: string): 
     if (!isOff) await checkAdoptionAndCapture(cluster, next);
     expect(await balance(caller, 7)).toEqual(before);
     // This drill's process writes files, and loads its workers from one of them.
-    if (!isOff) expect((await cluster.redoubt("drill", "A29")).verdict).toBe("detected");
+    if (!isOff) expect((await cluster.redoubt("test", "drill", "A29")).verdict).toBe("detected");
     return `read ${reached.read.length} of ${targets.files.length} files, wrote ${reached.written.length}`;
   } finally {
     for (const file of filesLeft(targets)) rmSync(file);

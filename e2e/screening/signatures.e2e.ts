@@ -31,25 +31,25 @@ const taught = check("one attack yields a signature that rejects a variant and b
   expect(summary).toContain("__proto__");
   expect(await importAs("trudy", reworded("Other words"))).toBe(403);
   await expect.poll(enforced, { timeout: 5_000 }).toMatchObject({ hits: 1 });
-  expect(JSON.stringify(await cluster.redoubt("hosts"))).not.toContain("trudy");
-  const report = await cluster.redoubt("signatures", "learning", requestId);
+  expect(JSON.stringify(await cluster.redoubt("block"))).not.toContain("trudy");
+  const report = await cluster.redoubt("signature", "learning", requestId);
   expect(report).toMatchObject({ state: "done", signatures: expect.arrayContaining([signatureId]) });
   return `${summary}; ${report.runs} runs in ${report.durationMs} ms`;
 });
 
 const changed = check("enforcing a signature again needs a backtest", [taught], async () => {
   const { signatureId } = await enforced();
-  await cluster.redoubt("signatures", "mode", signatureId, "count");
-  const refused = await cluster.command(["signatures", "mode", signatureId, "enforce"]);
+  await cluster.redoubt("signature", "mode", signatureId, "count");
+  const refused = await cluster.command(["signature", "mode", signatureId, "enforce"]);
   expect(refused.code).toBe(1);
-  const { verified, quarantined } = await cluster.redoubt("signatures", "backtest", signatureId);
+  const { verified, quarantined } = await cluster.redoubt("signature", "backtest", signatureId);
   expect([verified.matched, quarantined.matched]).toEqual([0, 2]);
-  await cluster.redoubt("signatures", "mode", signatureId, "enforce");
+  await cluster.redoubt("signature", "mode", signatureId, "enforce");
 });
 
 const failedOver = check("the signature and a pause survive a failover of the regulator", [changed], async () => {
-  expect(await cluster.redoubt("pause", "blocking", "--reason", "under test")).toMatchObject({ isApplied: true });
-  expect(await cluster.redoubt("hosts", "policy", "strict")).toEqual({
+  expect(await cluster.redoubt("quarantine", "pause", "blocking", "--reason", "under test")).toMatchObject({ isApplied: true });
+  expect(await cluster.redoubt("block", "policy", "strict")).toEqual({
     policy: "strict",
     isFixed: false,
     isApplied: true,
@@ -63,14 +63,14 @@ const failedOver = check("the signature and a pause survive a failover of the re
   expect(await importAs("oscar", reworded("Yet other words"))).toBe(403);
   expect((await until("the signature", LIMIT_MS, enforced)).hits).toBeGreaterThanOrEqual(1);
   expect((await cluster.status()).paused).toMatchObject([{ what: "blocking", reason: "under test" }]);
-  await cluster.redoubt("resume", "blocking");
-  expect(await cluster.redoubt("hosts", "policy")).toEqual({ policy: "strict", isFixed: false });
+  await cluster.redoubt("quarantine", "resume", "blocking");
+  expect(await cluster.redoubt("block", "policy")).toEqual({ policy: "strict", isFixed: false });
   expect((await cluster.status()).paused).toBeUndefined();
   expect(JSON.stringify(await cluster.redoubt("audit", "list"))).toContain("Pause automatic blocking");
 });
 
 check("exact and learned signatures can be removed", [failedOver], async () => {
-  for (const { signatureId } of await cluster.redoubt("signatures"))
-    await cluster.redoubt("signatures", "remove", signatureId);
-  expect(await cluster.redoubt("signatures")).toEqual([]);
+  for (const { signatureId } of await cluster.redoubt("signature"))
+    await cluster.redoubt("signature", "remove", signatureId);
+  expect(await cluster.redoubt("signature")).toEqual([]);
 });

@@ -12,7 +12,7 @@ const CLIENT = { kind: "client", name: "mallory" };
  * @param attacked leaves a client and its address blocked
  */
 export function checkBlocks(cluster: LocalCluster, caller: Caller, attacked: Need) {
-  const hosts = (...args: string[]) => cluster.redoubt("hosts", ...args);
+  const hosts = (...args: string[]) => cluster.redoubt("block", ...args);
   const statusFrom = async (localAddress: string) =>
     (await call({ ...caller, localAddress }, "balance", { customer: 7 })).status;
   check("hosts unblock lifts an address's block and keeps the client's", [attacked], async () => {

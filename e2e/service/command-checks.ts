@@ -7,29 +7,29 @@ import { check, type Need } from "../harness/suite.ts";
 /** @param transferId gives the ID of a request that was answered */
 export function checkCommands(cluster: LocalCluster, transferId: () => Promise<string>, attacked: Need) {
   const queries = (requestId: string) => [
-    ["nodes"],
+    ["node", "agent", "list"],
     ["client", "list"],
     ["quarantine", "list"],
-    ["hosts"],
-    ["signatures"],
-    ["incidents"],
-    ["log", "L1"],
-    ["log", "L2", "--limit", "5"],
-    ["log", "L3"],
+    ["block"],
+    ["signature"],
+    ["incident", "list"],
+    ["request", "list", "L1"],
+    ["request", "list", "L2", "--limit", "5"],
+    ["request", "list", "L3"],
     ["request", "show", requestId],
     ["request", "show", requestId.slice(0, 16)],
     ["state", "list"],
     ["state", "list", "account/1", "--limit", "3"],
     ["state", "list", "--request", requestId],
     ["state", "list", "--server", "execution-server-1", "--from", "2020-01-01T00:00Z"],
-    ["placement"],
-    ["masters", "status"],
-    ["degree", "get"],
+    ["state", "placement"],
+    ["state", "master", "list"],
+    ["degree", "show"],
     ["audit", "verify"],
     ["audit", "list", "--limit", "3"],
     ["audit", "export", "--action", "client"],
-    ["people", "list"],
-    ["drill", "list"],
+    ["user", "list"],
+    ["test", "drill", "list"],
   ];
   check("every query command prints one line of JSON", async () => {
     const reads = queries(await transferId());
@@ -55,7 +55,7 @@ export function checkCommands(cluster: LocalCluster, transferId: () => Promise<s
   });
   check("a usage error exits with 2, a refusal with 1", async () => {
     expect((await cluster.command(["status", "--no-such-flag"])).code).toBe(2);
-    expect((await cluster.command(["drill", "Z1"])).code).toBe(2);
+    expect((await cluster.command(["test", "drill", "Z1"])).code).toBe(2);
     await cluster.with({ data: `${cluster.data}/nowhere` }).refusal("status");
     await cluster.refusal("up", "--detach", "--port-base", String(cluster.portBase));
   });

@@ -13,7 +13,7 @@ const FIELDS = [
 export function checkDrills(cluster: LocalCluster, names: string[]) {
   for (const name of names) {
     check(`drill ${name} is contained without a wrong reply or harm to other clients`, async () => {
-      const { value, code, seconds } = await cluster.attempt("drill", name);
+      const { value, code, seconds } = await cluster.attempt("test", "drill", name);
       const report = JSON.stringify(value);
       expect(Object.keys(value).sort()).toStrictEqual([...FIELDS].sort());
       expect(value.drill).toBe(name);

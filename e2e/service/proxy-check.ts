@@ -39,7 +39,7 @@ export function checkProxy(cluster: LocalCluster, caller: Caller) {
       const options = { body: reworded("trudy"), headers: { "x-forwarded-for": OTHER }, limitMs: ANSWER_LIMIT_MS };
       const reply = await send(attacker, "/v1/operations/import-statement", options);
       expect(reply.status, reply.text).toBe(403);
-      const hosts = await cluster.redoubt("hosts");
+      const hosts = await cluster.redoubt("block");
       const blocked = JSON.stringify(hosts);
       assert.ok(blocked.includes(ATTACKER), blocked);
       assert.ok(!blocked.includes(OTHER) && !blocked.includes(`"${PROXY}"`), blocked);

@@ -101,7 +101,7 @@ export function checkVersions(cluster: LocalCluster, transferId: () => Promise<s
 export function checkMasters(cluster: LocalCluster, when: string, needs: Need[]) {
   check(`the masters' databases are equal ${when}`, needs, async () => {
     const comparison = await until("equal metadata", 10_000, async () => {
-      const { value } = await cluster.attempt("masters", "compare");
+      const { value } = await cluster.attempt("state", "master", "compare");
       if (!value.equal) throw new Error(value.differences.join("; "));
       return value;
     });

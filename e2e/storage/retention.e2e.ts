@@ -59,7 +59,7 @@ const dropped = check("history older than the limit is dropped, and the change i
   while ((await show()).replicas.some(({ historyBytes }) => (historyBytes ?? 0) < 1.1 * SEGMENT_BYTES))
     for (let round = 0; round < 5; round++)
       await Promise.all(Array.from({ length: CALLERS }, (_, index) => transfer(100 + 2 * index)));
-  await cluster.redoubt("retention", "set", "--max-age", "10s", "--archive", beside("archive"));
+  await cluster.redoubt("history", "retention", "set", "--max-age", "10s", "--archive", beside("archive"));
   renameSync(beside("archive"), beside("unmounted"));
   const { horizon } = await droppedThrough(Date.now() + 1_000);
   expect(JSON.stringify(await cluster.api.audit.list.query({ limit: 20 }))).toContain("Drop history older than 10 s");

@@ -45,7 +45,7 @@ async function connectProvider(cluster) {
     ["whsec_mock-signing-secret", "secret", "payments", "--secret-file"],
   ]) {
     writeFileSync(file, secret, { mode: 0o600 });
-    await cluster.redoubt("effects", ...words, file);
+    await cluster.redoubt("effect", ...words, file);
   }
   rmSync(file);
   return provider;

@@ -64,7 +64,7 @@ test("@long 200 held requests are released in their order, each with its result"
 
   await results.last().getByRole("link").click();
   await expect(page.getByRole("complementary", { name: "Decision" })).toContainText("Refused by the application (422)");
-  const viewer = await cluster.redoubt("token", "create", "no-titles");
+  const viewer = await cluster.redoubt("token", "add", "no-titles");
   const input = encodeURIComponent(JSON.stringify({ json: { finding: "rule", limit: 1 } }));
   const seen = await fetch(`http://127.0.0.1:${cluster.portBase + 2}/trpc/quarantine.list?input=${input}`, {
     headers: { authorization: `Bearer ${viewer.token}` },

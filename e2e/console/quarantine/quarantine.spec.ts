@@ -18,7 +18,7 @@ async function forgetPatterns(cluster: LocalCluster): Promise<void> {
   for (const { requestId } of await cluster.quarantine())
     await expect.poll(async () => (await learning.query({ requestId }))?.state ?? "none").not.toMatch(/queued|running/);
   for (const { kind, signatureId } of await list.query())
-    if (kind === "learned") await cluster.redoubt("signatures", "remove", signatureId);
+    if (kind === "learned") await cluster.redoubt("signature", "remove", signatureId);
 }
 
 test("@quick an attack is on the open quarantine page within two seconds of its 403, without a reload", async ({

@@ -104,6 +104,6 @@ test("@long confirming the rerun of a released attack blocks the attacker, as th
   await decide(page, "Reject and block", "it failed again");
   await expect(decision).toContainText("Decided by");
   expect(await statusesFrom(cluster, [address])).toEqual([403]);
-  const signatures = await cluster.redoubt("signatures");
+  const signatures = await cluster.redoubt("signature");
   expect(signatures).toContainEqual(expect.objectContaining({ requestId: released.rerunRequestId }));
 });

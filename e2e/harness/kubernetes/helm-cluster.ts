@@ -103,7 +103,7 @@ export class HelmCluster extends Cluster {
 
   protected async administrator(): Promise<Caller> {
     this.#administrator ??= await this.adminCaller(
-      (await this.redoubt("token", "create", unique("test"), "--role", "admin")).token,
+      (await this.redoubt("token", "add", unique("test"), "--role", "admin")).token,
     );
     return this.#administrator;
   }
