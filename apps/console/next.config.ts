@@ -1,7 +1,6 @@
 import { dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { NextConfig } from "next";
-import { movedPages } from "./src/features/shell/moved-pages";
 
 const repositoryRoot = resolve(dirname(fileURLToPath(import.meta.url)), "../..");
 
@@ -33,9 +32,6 @@ const config: NextConfig = {
   skipTrailingSlashRedirect: true,
   // Prisma's runtime loads its own WebAssembly from beside its files, so it must stay where it is.
   serverExternalPackages: ["@redoubt/database", "@prisma/client", "@prisma/adapter-pg", "pg"],
-  // Not permanent, because browsers would keep following them after a rollback to an earlier release.
-  redirects: async () =>
-    Object.entries(movedPages).map(([source, destination]) => ({ source, destination, permanent: false })),
   headers: async () => [
     {
       source: "/:path*",

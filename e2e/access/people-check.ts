@@ -17,7 +17,7 @@ export function checkPeople(cluster: LocalCluster) {
   const whoAmI = () => browser.ask("trpc/cluster.whoAmI");
 
   const invited = check("an invitation link works once and grants its role", async () => {
-    const { link } = await people("invite", EMAIL, "--role", "operator", "--valid", "1h");
+    const { link } = await people("invite", EMAIL, "--role", "operator", "--valid-for", "1h");
     assert.ok(link.startsWith(`${url()}/join#`), link);
     const choice = { token: new URL(link).hash.slice(1), newPassword: PASSWORD };
     expect((await browser.ask("auth/reset-password", choice)).status).toBe(200);

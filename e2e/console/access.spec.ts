@@ -72,7 +72,7 @@ test("@long an API token works through the console's address with its own role u
   await expect(row).toContainText("revoked");
   expect(await call(token, "cluster.status")).toBe(401);
 
-  const value = await cluster.redoubt("token", "add", "audit-export", "--role", "auditor", "--expires", "never");
+  const value = await cluster.redoubt("token", "add", "audit-export", "--role", "auditor", "--valid-for", "never");
   expect(await call(value.token, "tokens.list")).toBe(200);
   await expect(page.getByRole("row", { name: /^audit-export/ })).toContainText("auditor");
 });

@@ -7,7 +7,7 @@ test("@quick every page requires a login; a wrong password is refused and the ri
   cluster,
 }) => {
   const { email, password } = cluster.access;
-  for (const path of ["/", "/nodes", "/degrees", "/quarantine", "/state/account%2F1", "/alerts", "/audit"]) {
+  for (const path of ["/", "/nodes", "/replication", "/quarantine", "/state/account%2F1", "/alerts", "/audit"]) {
     await page.goto(path);
     await expect(page, `${path} without log-in`).toHaveURL(/\/login(\?page=[^&]+)?$/);
   }

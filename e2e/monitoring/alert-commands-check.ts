@@ -17,7 +17,16 @@ export function checkAlertCommands(cluster: LocalCluster): void {
 
   check("commands set up a mail server and a subscription, and report whether a test alert is accepted", async () => {
     const server = await openMailServer();
-    const mail = ["channel", "email", "127.0.0.1", "--port", String(server.port), "--from", "redoubt@example.org"];
+    const mail = [
+      "alert",
+      "channel",
+      "email",
+      "127.0.0.1",
+      "--port",
+      String(server.port),
+      "--from",
+      "redoubt@example.org",
+    ];
     let id = "";
     try {
       const withoutTls = await cluster.attempt(...mail);
@@ -44,8 +53,13 @@ export function checkAlertCommands(cluster: LocalCluster): void {
     } finally {
       await server.close();
     }
-    expect(await cluster.attempt("alert", "subscription", "test", id)).toMatchObject({ code: 1, value: { state: "delayed" } });
-    expect(await cluster.redoubt("alert", "subscription", "deliveries", "--limit", "1")).toMatchObject([{ state: "delayed" }]);
+    expect(await cluster.attempt("alert", "subscription", "test", id)).toMatchObject({
+      code: 1,
+      value: { state: "delayed" },
+    });
+    expect(await cluster.redoubt("alert", "subscription", "deliveries", "--limit", "1")).toMatchObject([
+      { state: "delayed" },
+    ]);
     await cluster.redoubt("alert", "subscription", "remove", id);
     expect(JSON.stringify(await cluster.redoubt("alert", "subscription", "list"))).not.toContain(id);
     expect((await cluster.redoubt("alert", "channel", "remove", "email")).mail).toBeNull();

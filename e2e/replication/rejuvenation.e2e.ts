@@ -90,7 +90,7 @@ const renewed = check("every server has a new process and a new certificate", as
   assert.ok(serials.size >= before.length + nodes.length, `certificates found: ${[...serials.keys()].join(", ")}`);
   load.startGap();
   const endWatch = await watchTolerance(cluster);
-  const { value, seconds } = await cluster.timed("rejuvenate");
+  const { value, seconds } = await cluster.timed("server", "rejuvenate");
   const { looks, least } = endWatch();
   expect([...value.renewed].sort()).toStrictEqual([...before, ...nodes].map(({ name }) => name).sort());
   const after = await cluster.status();

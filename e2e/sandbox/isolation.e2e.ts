@@ -105,7 +105,7 @@ check("a clean server replaces it", [archived], async () => {
   await balance(caller, CUSTOMER);
 });
 check("a replica is isolated manually under load", async () => {
-  const isolated = cluster.timed("isolate", "state-replica-2", "--reason", "a closer look");
+  const isolated = cluster.timed("server", "isolate", "state-replica-2", "--reason", "a closer look");
   let isOver = false;
   void isolated.finally(() => (isOver = true)).catch(() => undefined);
   let answered = 0;

@@ -48,7 +48,9 @@ const changed = check("enforcing a signature again needs a backtest", [taught], 
 });
 
 const failedOver = check("the signature and a pause survive a failover of the regulator", [changed], async () => {
-  expect(await cluster.redoubt("quarantine", "pause", "blocking", "--reason", "under test")).toMatchObject({ isApplied: true });
+  expect(await cluster.redoubt("quarantine", "pause", "blocking", "--reason", "under test")).toMatchObject({
+    isApplied: true,
+  });
   expect(await cluster.redoubt("block", "policy", "strict")).toEqual({
     policy: "strict",
     isFixed: false,

@@ -12,25 +12,25 @@ const CLIENT = { kind: "client", name: "mallory" };
  * @param attacked leaves a client and its address blocked
  */
 export function checkBlocks(cluster: LocalCluster, caller: Caller, attacked: Need) {
-  const hosts = (...args: string[]) => cluster.redoubt("block", ...args);
+  const block = (...args: string[]) => cluster.redoubt("block", ...args);
   const statusFrom = async (localAddress: string) =>
     (await call({ ...caller, localAddress }, "balance", { customer: 7 })).status;
   check("hosts unblock lifts an address's block and keeps the client's", [attacked], async () => {
-    const { lifted, stays } = await hosts("unblock", ADDRESS);
+    const { lifted, stays } = await block("remove", ADDRESS);
     expect({ lifted, stays }).toStrictEqual({ lifted: [{ kind: "address", name: ADDRESS }], stays: [CLIENT] });
     expect(await statusFrom(ADDRESS)).toBe(200);
-    const left = await hosts("list");
+    const left = await block("list");
     expect(left.map(({ host, client }: Json) => [host, client])).toStrictEqual([["mallory", "mallory"]]);
   });
   check("the allow list overrides a manual block only while it has the address", async () => {
     const other = "127.9.0.21";
-    await hosts("block", other, "--for", "1h", "--reason", "checked");
+    await block("add", other, "--for", "1h", "--reason", "checked");
     expect(await statusFrom(other)).toBe(403);
-    await hosts("allow", "127.9.0.16/28", "--for", "1h");
+    await block("allow-list", "add", "127.9.0.16/28", "--for", "1h");
     expect(await statusFrom(other)).toBe(200);
-    await hosts("disallow", "127.9.0.16/28");
+    await block("allow-list", "remove", "127.9.0.16/28");
     expect(await statusFrom(other)).toBe(403);
-    await hosts("unblock", other);
+    await block("remove", other);
     expect(await statusFrom(other)).toBe(200);
   });
 }

@@ -21,7 +21,7 @@ export function checkCommands(cluster: LocalCluster, transferId: () => Promise<s
     ["state", "list"],
     ["state", "list", "account/1", "--limit", "3"],
     ["state", "list", "--request", requestId],
-    ["state", "list", "--server", "execution-server-1", "--from", "2020-01-01T00:00Z"],
+    ["state", "list", "--server", "execution-server-1", "--since", "2020-01-01T00:00Z"],
     ["state", "placement"],
     ["state", "master", "list"],
     ["degree", "show"],

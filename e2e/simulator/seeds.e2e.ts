@@ -19,7 +19,7 @@ const FAULTS = [
 ];
 // The first hundred seeds lack B5.
 const { E2E_SEEDS = "100", E2E_FROM = "101" } = process.env;
-const simulated = step(() => reportOf(redoubtProgram, "simulate", "--seeds", E2E_SEEDS, "--from", E2E_FROM));
+const simulated = step(() => reportOf(redoubtProgram, "test", "simulate", "--seeds", E2E_SEEDS, "--from", E2E_FROM));
 
 check(`no invariant is violated in ${E2E_SEEDS} seeds`, async () => expect((await simulated()).violations).toEqual([]));
 

@@ -165,7 +165,7 @@ const seeded = check("the objects are stored in large batches", async () => {
 const refused = check("duplicates abort the deployment and are listed", [seeded], async () => {
   await put([1, 2].map((number) => ({ ...itemOf(number), code: "twice" })));
   await put([3, 9].map((number) => ({ ...itemOf(number), code: "again" })));
-  await cluster.attempt("app", "deploy", second, "--detach").catch(() => undefined);
+  await cluster.attempt("app", "deploy", second, "--no-wait").catch(() => undefined);
   const { state, duplicates } = await ended();
   expect(state).toBe("failed");
   const pairs = duplicates.map(({ objects }) => objects.toSorted().join()).sort();
@@ -179,7 +179,7 @@ const refused = check("duplicates abort the deployment and are listed", [seeded]
 
 check("a build can be cancelled", [refused], async () => {
   const { stop } = startLoad();
-  expect((await command("deploy", second, "--detach")).state).toBe("building");
+  expect((await command("deploy", second, "--no-wait")).state).toBe("building");
   expect((await command("cancel")).state).toBe("cancelled");
   await stop();
   await cleaned();
@@ -188,7 +188,7 @@ check("a build can be cancelled", [refused], async () => {
 
 check("a build continues after kill -9 of every process", [seeded], async () => {
   const { stop } = startLoad();
-  await command("deploy", second, "--detach");
+  await command("deploy", second, "--no-wait");
   const { done } = await buildWhen("half is indexed", (build) => build.done >= OBJECTS / 2);
   const killed = await cluster.cutPower();
   await cluster.start();
@@ -214,7 +214,7 @@ const measured = check("no request fails during a build, and writes keep half th
   const someWrites = (goal = load.writes + Math.max(1_000, OBJECTS / 10)) =>
     until("enough writes are done", LIMIT_MS, () => load.writes >= goal);
   const before = await rateDuring(someWrites);
-  await command("deploy", second, "--detach");
+  await command("deploy", second, "--no-wait");
   const startedAt = performance.now();
   const during = await rateDuring(async () => expect((await ended()).state).toBe("done"));
   const seconds = Math.round((performance.now() - startedAt) / 1_000);

@@ -67,7 +67,7 @@ async function runOnCluster({ data, portBase, flags, names, requests, hasProvide
     if (hasProvider) provider = await connectProvider(cluster);
     if (requests > 0) await transfer(cluster.caller, requests);
     const startedAt = performance.now();
-    const { child, ended } = cluster.spawn(["drill", names, "--json"], { limitMs: drillLimitMs });
+    const { child, ended } = cluster.spawn(["test", "drill", names, "--json"], { limitMs: drillLimitMs });
     child.stderr?.pipe(process.stderr);
     const { code, stdout } = await ended;
     const reason = code === null ? "the drills did not finish" : undefined;

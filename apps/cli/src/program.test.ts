@@ -54,11 +54,11 @@ describe("every command", () => {
   });
 });
 
-test("the help groups the commands, and a former name shows the help of the current one", async () => {
+test("the help groups the commands, and `help` may stand anywhere", async () => {
   const { output } = await run("--help");
   expect(output).toMatch(/\nCluster:\n {2}node /);
   expect(output).not.toMatch(/^(Commands:| {2}(nodes|hosts) )/m);
-  for (const line of ["help hosts unblock", "hosts help unblock", "hosts unblock --help"])
+  for (const line of ["help block remove", "block help remove", "block remove --help"])
     expect((await run(...line.split(" "))).output).toContain("Usage: redoubt block remove");
 });
 
@@ -78,8 +78,8 @@ describe("invalid usage is reported with the valid alternatives", () => {
     [["test", "simulate", "--seeds", "0"], "--seeds", "a whole number from 1 expected"],
     [["state", "show"], "missing required argument", "object"],
     [["state", "show", "account/1", "--limit", "201"], "--limit", "a whole number from 1 to 200 expected"],
-    [["state", "list", "--from", "yesterday"], "--from", "a time with its zone"],
-    [["state", "list", "--to", "2026-03-01T12:00"], "--to", "a time with its zone"],
+    [["state", "list", "--since", "yesterday"], "--since", "a time with its zone"],
+    [["state", "list", "--until", "2026-03-01T12:00"], "--until", "a time with its zone"],
     [["state", "placement", "--all"], "unknown option '--all'", "--help"],
     [["state", "master", "lsit"], "unknown command 'lsit'", "(Did you mean list?)"],
     [["client", "add"], "missing required argument", "name"],
@@ -102,8 +102,14 @@ describe("invalid usage is reported with the valid alternatives", () => {
     [["alert", "subscription", "add", "email"], "specify an address"],
     [["alert", "subscription", "add", "slack", "--address-file", "/dev/null"], "--address-file: the file is empty"],
     [["alert", "subscription", "edit", "1"], "specify an address, --address-file, --severity"],
-    [["alert", "channel", "email", "localhost", "--from", "a@b", "--password-file", "x"], "--password-file requires --user"],
-    [["alert", "channel", "xmpp", "a@localhost", "--password-file", "secret"], "--password-file: cannot be read (ENOENT)"],
+    [
+      ["alert", "channel", "email", "localhost", "--from", "a@b", "--password-file", "x"],
+      "--password-file requires --user",
+    ],
+    [
+      ["alert", "channel", "xmpp", "a@localhost", "--password-file", "secret"],
+      "--password-file: cannot be read (ENOENT)",
+    ],
     [["alert", "channel", "sms", "https://ada:secret@127.0.0.1/", "--body-file", "x"], "pass it with --url-file"],
     [["alert", "heartbeat", "set"], "exactly one of a URL and --url-file"],
     [["alert", "silence", "add", "--reason", "test"], "exactly one of a subject and --all"],

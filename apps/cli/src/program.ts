@@ -1,7 +1,6 @@
 /** Builds the `redoubt` command tree from the folders in `commands/`. main.ts runs it. */
 import { DATA_FORMAT, PRODUCT_VERSION } from "@redoubt/shared";
 import { type Command, CommanderError } from "commander";
-import { addFormerFlags } from "./arguments/former-names.ts";
 import { guardPaths } from "./arguments/paths.ts";
 import { RootCommand } from "./arguments/root-command.ts";
 import { registerClients } from "./commands/access/clients.ts";
@@ -70,7 +69,7 @@ const nested =
     for (const register of children) register(parent.commands.at(-1) as Command);
   };
 
-/** By their headings in the help. A command that is renamed or moved needs a line in arguments/former-names.ts. */
+/** By their headings in the help. */
 const COMMANDS: Readonly<Record<string, readonly Register[]>> = {
   "Start and stop": [registerNew, registerDev, registerUp, registerJoin, registerStatus],
   Cluster: [
@@ -159,7 +158,6 @@ export function buildProgram(): Command {
     for (const register of commands) register(program);
   }
   program.helpCommand("help [command]", "show the help of a command").addHelpText("after", CONVENTIONS);
-  addFormerFlags(program);
   addRemoteOptions(program);
   inheritSettings(program);
   allowWords(program, "block", "list");

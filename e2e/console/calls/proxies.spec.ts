@@ -9,7 +9,7 @@ test("@long behind two proxies: a wrong address is explained, and the audit log 
   cluster,
 }) => {
   const other = await openOtherAddress(cluster.access.url);
-  const configure = (...args: string[]) => cluster.timed("people", "console-address", ...args);
+  const configure = (...args: string[]) => cluster.timed("user", "console-address", ...args);
   const page = await browser.newPage({
     storageState: { cookies: [], origins: [] },
     extraHTTPHeaders: { "x-forwarded-for": `198.51.100.1, ${CLIENT}:4711, 10.0.0.5` },

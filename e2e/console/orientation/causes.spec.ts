@@ -60,8 +60,7 @@ test("@long the incident of an outage has its charts, and starts the stopped ser
   await expect(page.getByRole("main").getByText("Resolved", { exact: true })).toBeVisible({ timeout: 180_000 });
 });
 
-test("the old address of the signatures leads to their part of the rules", async ({ page }) => {
-  await page.goto("/signatures");
-  await expect(page).toHaveURL("/rules#signatures");
+test("the rules have a part for the signatures", async ({ page }) => {
+  await page.goto("/rules#signatures");
   await expect(page.getByRole("region", { name: "Signatures", exact: true })).toContainText("learned from attacks");
 });

@@ -1,9 +1,8 @@
 import { openLive, waitUntilLive } from "../../support/log-in.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
 
-test("an old URL redirects, and a phone has a menu that closes after a choice", async ({ page }) => {
-  await page.goto("/degrees");
-  await expect(page).toHaveURL("/replication");
+test("a phone has a menu that closes after a choice", async ({ page }) => {
+  await page.goto("/replication");
   await waitUntilLive(page);
   const sections = page.getByRole("navigation", { name: "Pages", exact: true });
   await expect(sections.getByRole("link")).toHaveCount(8);
@@ -15,28 +14,6 @@ test("an old URL redirects, and a phone has a menu that closes after a choice", 
   await sections.getByRole("link", { name: "Alerts" }).click();
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("Alerts");
   await expect(sections).toBeHidden();
-});
-
-/** Mails and bookmarks of earlier releases link to them. */
-const movedPages = {
-  "/alerts/deliveries": "/alerts/channels#deliveries",
-  "/alerts/heartbeat": "/alerts/channels",
-  "/alerts/silences": "/alerts",
-  "/backups": "/storage",
-  "/retention": "/storage",
-  "/tokens": "/people#tokens",
-};
-
-test("a former address redirects, with its query", async ({ request, baseURL }) => {
-  for (const [former, now] of Object.entries(movedPages)) {
-    const response = await request.get(`${former}?kept=1`, { maxRedirects: 0 });
-    const [got, wanted] = [response.headers().location ?? "", now].map((address) => new URL(address, baseURL));
-    expect([got?.pathname, got?.hash, got?.searchParams.get("kept")], former).toEqual([
-      wanted?.pathname,
-      wanted?.hash,
-      "1",
-    ]);
-  }
 });
 
 test("the search finds pages and actions by keyboard", async ({ page }) => {

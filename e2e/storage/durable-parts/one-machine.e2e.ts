@@ -140,7 +140,7 @@ const FILES = ["secrets/user-key", "secrets/auth-secret", "ca/membership-key.pem
 /** Leaves copies of the keys from before the rotation. */
 const rotated = step([started], async () => {
   for (const folder of ["ca", "secrets"]) replace(copy(folder), inData(folder));
-  await succeed(cluster, "rotate", "all");
+  await succeed(cluster, "secret", "rotate", "all");
   await cluster.healthy();
   await account.deposit();
 });
@@ -209,7 +209,7 @@ check("without both databases and the user key: a degraded backup, and a restore
   await account.deposit();
   const statusWith = async (key: string) => (await callUntilAnswered({ url, key }, "balance", { customer: 1 })).status;
   expect([await statusWith(keys.added), await statusWith(keys.revoked)]).toEqual([200, 401]);
-  expect(await succeed(cluster, "people", "list")).toContain("admin@redoubt.local");
+  expect(await succeed(cluster, "user", "list")).toContain("admin@redoubt.local");
   await succeed(cluster, "audit", "verify");
   await until("the restore's audit entry", LIMIT_MS, async () =>
     (await succeed(cluster, "audit", "list")).includes("Restore only manager, auth, keys from"),
@@ -219,7 +219,7 @@ check("without both databases and the user key: a degraded backup, and a restore
   cluster.data = copy("restored");
   await succeed(cluster, "restore", join(cluster.data, "..", "degraded.backup"), "--allow-revoked-credentials");
   await fail(cluster, /manager's database is refused: it is empty/, "up", "--detach");
-  await succeed(cluster, "database", "accept", "manager");
+  await succeed(cluster, "server", "database", "accept", "manager");
   expect(await succeed(cluster, "up", "--detach")).toContain("warning: the login database is refused");
   expect([await statusWith(keys.added), await statusWith(keys.revoked)]).toEqual([200, 401]);
 });

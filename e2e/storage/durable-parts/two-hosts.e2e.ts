@@ -111,7 +111,7 @@ check("both are restored while the cluster serves", async () => {
   const added = await started();
   const restore = ["restore", join(scratch.data, "first.backup"), "--only", "manager,auth"];
   await fail(first, /the database manager is not empty/, ...restore);
-  await fail(first, /does not refuse the database/, "database", "accept", "manager");
+  await fail(first, /does not refuse the database/, "server", "database", "accept", "manager");
   for (const name of ["manager", "auth"]) await damageDatabase(name, "emptied");
   await account.deposit();
   await succeed(first, ...restore);
@@ -119,7 +119,7 @@ check("both are restored while the cluster serves", async () => {
   await account.deposit();
   expect((await callUntilAnswered(added, "balance", { customer: 1 })).status).toBe(200);
   expect(await succeed(first, "node", "list")).toContain("127.0.4.2");
-  expect(await succeed(first, "people", "list")).toContain("admin@redoubt.local");
+  expect(await succeed(first, "user", "list")).toContain("admin@redoubt.local");
 });
 
 const COPY = /A copy of second was refused/;

@@ -123,7 +123,7 @@ ${table(
 
 A command takes these flags if its usage line shows them. The exit code is 0 for success, 1 if the command was refused or failed, and 2 for invalid usage. A request ID may be shortened to a unique prefix of at least 6 digits. [Configuration](configuration.md) lists the settings and environment variables.
 
-A command is a noun and a verb, usually \`list\`, \`show\`, \`add\` or \`remove\`. It waits for its result, unless it offers \`--no-wait\` and you give that. \`up\` and \`join\` stay in the foreground unless you give \`--detach\`. Durations look like \`90s\`, \`6h\`, \`1h30m\` or \`7d\`, and ranges of time take \`--since\` and \`--until\`. The commands and flags of earlier releases still work, and their \`--help\` shows the current name.`;
+A command is a noun and a verb, usually \`list\`, \`show\`, \`add\` or \`remove\`. It waits for its result, unless it offers \`--no-wait\` and you give that. \`up\` and \`join\` stay in the foreground unless you give \`--detach\`. Durations look like \`90s\`, \`6h\`, \`1h30m\` or \`7d\`, and ranges of time take \`--since\` and \`--until\`.`;
 
 /** @param {Command} program @param {Source[]} files */
 export function cliPage(program, files) {

@@ -27,12 +27,11 @@ test.each([
   ["--data X --json status", { command: "status" }],
   ["--json --data=X state show account/1", { command: "show", args: ["account/1"] }],
   ["state --data X --json list --last", { command: "list", last: true }],
-  ["--data X --json -- hosts unblock -x", { command: "remove", args: ["-x"] }],
+  ["--data X --json -- block remove -x", { command: "remove", args: ["-x"] }],
   ["--data X --json app deploy shop", { wait: true }],
-  ["--data X --json app deploy shop --detach", { wait: false }],
   ["--data X --json app deploy shop --no-wait", { wait: false }],
   ["--data X --json up --setting blockMs=6h", { setting: { blockMs: "21600000" } }],
-  ["--data X --json hosts", { command: "list" }],
+  ["--data X --json block", { command: "list" }],
   ["--data Y --json client add --data X -- --json", { command: "add", args: ["--json"] }],
 ])("redoubt %s", async (line, expected) => {
   expect(await parse(...line.split(" "))).toMatchObject({ ...expected, data: "X", json: true });
@@ -44,11 +43,11 @@ test("a misspelt command after --data is reported as one", async () => {
 
 test.each(["audit list", "audit export", "state list"])("%s takes dates, and no ambiguous ones", async (line) => {
   const words = line.split(" ");
-  expect(await parse(...words, "--from", "2026-12-25", "--to", "2026-12-25")).toMatchObject({
+  expect(await parse(...words, "--since", "2026-12-25", "--until", "2026-12-25")).toMatchObject({
     since: "2026-12-25T00:00:00.000Z",
     until: "2026-12-26T00:00:00.000Z",
   });
-  await expect(parse(...words, "--from", "01/02/2026Z")).rejects.toThrow("--from");
+  await expect(parse(...words, "--since", "01/02/2026Z")).rejects.toThrow("--since");
 });
 
 test.each(["utf8", "utf16le"] as const)("a file in %s may have a byte-order mark", async (encoding) => {
@@ -74,7 +73,7 @@ test.each([
   ["backup verify s3:/bucket/x", "file: expected s3://BUCKET/PATH"],
   ["backup x --key-file s3://bucket/key", "--key-file: expected a local path"],
   ["restore x --data s3://bucket/x", "--data: expected a local path"],
-  ["retention set --archive s3://bucket/x", "--archive: expected a local path"],
+  ["history retention set --archive s3://bucket/x", "--archive: expected a local path"],
   ["data export s3://bucket/x", "file: expected a local path"],
   ["new file:///tmp/x", "folder: expected a local path"],
 ])("redoubt %s does not take the URL for a path", async (line, message) => {

@@ -1,12 +1,11 @@
-/**
- * The root command. It accepts former names, and the common options before the command's name, as in
- * `redoubt --data DIR status`.
- */
+/** The root command. It accepts the common options before the command's name, as in `redoubt --data DIR status`. */
 import { Command, type ParseOptionsResult } from "commander";
 import { REMOTE_FLAGS } from "../remote/options.ts";
-import { commandAt, currentWords } from "./former-names.ts";
 
 const WITH_VALUE = ["--data", ...REMOTE_FLAGS];
+
+const childOf = (parent: Command, name: string | undefined): Command | undefined =>
+  parent.commands.find((each) => each.name() === name);
 
 export class RootCommand extends Command {
   override parseOptions(args: string[]): ParseOptionsResult {
@@ -14,10 +13,10 @@ export class RootCommand extends Command {
   }
 }
 
-/** Translates the command's words and moves the options behind them, where the command that declares them parses them. */
+/** Moves the options behind the command's words, where the command that declares them parses them. */
 function normalised(root: Command, args: readonly string[]): string[] {
   const rest = [...args];
-  let words: string[] = [];
+  const words: string[] = [];
   const options: string[] = [];
   let command: Command | undefined = root;
   while (command !== undefined && command.commands.length > 0) {
@@ -27,12 +26,12 @@ function normalised(root: Command, args: readonly string[]): string[] {
       options.push(...rest.splice(0, 1));
     else if (next === "--" && /^\w/.test(rest[1] ?? "")) rest.splice(0, 2, rest[1] as string, next);
     else if (next === undefined || next.startsWith("-")) break;
-    else if (next === "help" && commandAt(root, currentWords([...words, rest[1] ?? ""]))) {
+    else if (next === "help" && childOf(command, rest[1])) {
       rest.shift();
       options.push("--help");
     } else {
-      words = currentWords([...words, ...rest.splice(0, 1)]);
-      command = commandAt(root, words);
+      words.push(...rest.splice(0, 1));
+      command = childOf(command, next);
     }
   }
   // Without a command they mean nothing, and the help or the version is shown.

@@ -1,6 +1,6 @@
 /** `redoubt quarantine decision`: decisions, and what became of each request. */
 import { setTimeout as pause } from "node:timers/promises";
-import { type Command, Option } from "commander";
+import { type Command } from "commander";
 import { administer } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
 import { type CommonOptions, subcommand, wholeNumber, withCommonOptions } from "../shared-options.ts";
@@ -26,9 +26,7 @@ export function registerJobs(quarantine: Command): void {
     decision,
     "show <id>",
     "show the result of each request of a decision; exits with 1 if a run had no success",
-  )
-    .addOption(new Option("--wait").hideHelp())
-    .action(show);
+  ).action(show);
   subcommand(decision, "wait <id>", "wait until every released request has run, and show the results").action(
     (id: string, options: CommonOptions) => show(id, { ...options, wait: true }),
   );

@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
 import { expect, test } from "vitest";
-import { movedPages } from "./moved-pages.ts";
 import { locate, sections } from "./navigation.ts";
 
 const pages = readdirSync(join(import.meta.dirname, "../../app/(console)"), { recursive: true, encoding: "utf8" })
@@ -15,9 +14,17 @@ test("every page but the user's account and the manual belongs to a section, and
   );
 });
 
-test("a former address is no page any more, and leads to one", () => {
-  expect(Object.keys(movedPages).filter((path) => pages.includes(path))).toEqual([]);
-  expect(Object.values(movedPages).filter((address) => !pages.includes(address.replace(/[?#].*/, "")))).toEqual([]);
+test("the advice of every incident links to a page", () => {
+  const folder = join(
+    import.meta.dirname,
+    "../../../../../packages/protocol/src/configuration-manager/incident-groups",
+  );
+  const sources = readdirSync(folder).filter((file) => /^advice.*(?<!test)\.ts$/.test(file));
+  const text = sources.map((file) => readFileSync(join(folder, file), "utf8")).join("");
+  const paths = [...text.matchAll(/path: "([^"#?]+)/g)].map(([, path]) => path as string);
+  expect(paths.length).toBeGreaterThan(20);
+  const fixed = pages.map((page) => page.replace(/\[.*/, "%"));
+  expect(paths.filter((path) => !fixed.includes(path))).toEqual([]);
 });
 
 test.each([

@@ -110,7 +110,7 @@ export const ADVICE: Readonly<Record<string, Advice>> = {
   "restart-unsafe": {
     did: "The process keeps running.",
     asks: "Fix the cause; rejuvenation then resumes.",
-    path: "/servers#rejuvenation",
+    path: "/nodes#servers",
   },
   "nodes-needed": {
     did: "The other servers keep running.",
