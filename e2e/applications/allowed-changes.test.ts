@@ -5,7 +5,7 @@ import {
   compileContract,
   type JsonSchema,
   mapSchemas,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { describe, expect, test } from "vitest";
 import { type ZodType, z } from "zod";
 

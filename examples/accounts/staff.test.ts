@@ -5,7 +5,7 @@ import {
   compareContracts,
   type OperationDefinition,
   type Transaction,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { TestKit } from "@redoubt/application/test";
 import { beforeEach, expect, test } from "vitest";
 import { z } from "zod";

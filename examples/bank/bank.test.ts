@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import type { AcceptanceRecord } from "@redoubt/application";
+import type { AcceptanceRecord } from "@redoubt/application/internal";
 import { TestKit } from "@redoubt/application/test";
 import fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";

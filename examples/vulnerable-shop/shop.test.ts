@@ -1,5 +1,5 @@
 import { Script } from "node:vm";
-import { inputProblems } from "@redoubt/application";
+import { inputProblems } from "@redoubt/application/internal";
 import { TestKit } from "@redoubt/application/test";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import acceptance from "./acceptance.ts";

@@ -143,5 +143,44 @@ export const clusterLayers = [
   "database-hosts.ts",
 ];
 
+/**
+ * The folders of packages/application/src, and `.` for the entry point directly in it. Each may import only those that
+ * follow it, so no two import each other.
+ */
+export const applicationLayers = [
+  "test-kit",
+  "test-kit/attack",
+  "test-kit/mistakes",
+  "test-kit/mutants",
+  "test-kit/threads",
+  "test-kit/forgeries",
+  "test-kit/findings",
+  "test-kit/cases",
+  "test-kit/instrumentation",
+  "test-kit/cluster",
+  ".",
+  "compiler/versions",
+  "compiler/review",
+  "compiler/definition",
+  "compiler/schemas",
+  "engine/failures",
+  "engine/execution",
+  "engine/requests",
+  "engine/acceptance",
+  "engine/privacy",
+  "engine/policies",
+  "engine/accounts",
+  "engine/effects",
+  "engine/records",
+  "engine/scope",
+  "engine/constraints",
+  "engine/indexes",
+  "authoring",
+  "model/schemas",
+  "model/contract",
+  "model/names",
+  "model/values",
+];
+
 /** The manager's base layer. Its other folders are subjects, and the files directly in it are the root. */
 export const managerBase = ["api", "links", "membership", "storage"];

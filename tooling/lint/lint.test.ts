@@ -82,6 +82,8 @@ const expectedMessages: Record<string, Record<string, string>> = {
   folders: { "too-many": "31 files, at most 30" },
   forms: { "own-form": "use Form and useForm", "own-url-state": "with nuqs" },
   layers: {
+    "application-unlisted": "add engine/extras to applicationLayers",
+    "application-upwards": "model/contract may not import authoring",
     "base-imports-subject": "base layer may not import its subject layer",
     "subject-cycle": "alerts → audit → blocks → alerts",
     "subject-imports-root": "subject layer may not import its root layer",

@@ -51,7 +51,7 @@ const requireBanner =
 const ownExports = {
   name: "own-exports",
   setup({ onResolve }) {
-    onResolve({ filter: /^@redoubt\/(application(\/test)?|client)$/ }, ({ path }) => ({
+    onResolve({ filter: /^@redoubt\/(application(\/test|\/internal)?|client)$/ }, ({ path }) => ({
       path: path.slice(1).replace("/application/test", "/test"),
       external: true,
     }));

@@ -1,5 +1,5 @@
 /** The parts of the servers that the benchmarks in bench/src measure on their own. Not a public API. */
-export { requiredEdits } from "@redoubt/application";
+export { requiredEdits } from "@redoubt/application/internal";
 export { locateRecord, openJournal } from "./adapters/journal/index.ts";
 export { decodeSegmentHeader } from "./adapters/journal/segments/segment-format.ts";
 export { type PostgresSettings, startPostgres } from "./adapters/postgres/index.ts";

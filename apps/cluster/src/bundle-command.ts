@@ -4,7 +4,7 @@
  * exchanges the same as messages, one at a time.
  */
 import { resolve } from "node:path";
-import { requiredEdits, withoutSecondCheck } from "@redoubt/application";
+import { requiredEdits, withoutSecondCheck } from "@redoubt/application/internal";
 import { bundleApplication } from "./applications/bundle-application.ts";
 import { keepSteps } from "./applications/kept-steps.ts";
 import { InvalidBundle, packBundle } from "./applications/packed-bundle.ts";

@@ -1,5 +1,5 @@
 /** The initial accounts for the baseline servers that implement the bank's transfer themselves. */
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 
 export interface Balance {
   readonly checking: number;

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type ContractJson, refusalNameOf, refusalProblem } from "@redoubt/application";
+import { type ContractJson, refusalNameOf, refusalProblem } from "@redoubt/application/internal";
 import type { ServiceReply } from "./http-service.ts";
 
 export interface Executed {

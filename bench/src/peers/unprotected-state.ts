@@ -3,7 +3,7 @@
  * short ones; CPU-bound handlers get one thread per core.
  */
 import { Worker } from "node:worker_threads";
-import { type ContractJson, evaluateAccess } from "@redoubt/application";
+import { type ContractJson, evaluateAccess } from "@redoubt/application/internal";
 import { type Execute, type Executed, loadHandlers } from "./unprotected-execution.ts";
 
 export async function openState(

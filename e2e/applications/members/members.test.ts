@@ -1,5 +1,5 @@
 /** Account operations in the test kit, and what a compromised execution server might send in their place. */
-import { type AcceptanceRecord, compareContracts, compileContract } from "@redoubt/application";
+import { type AcceptanceRecord, compareContracts, compileContract } from "@redoubt/application/internal";
 import { TestKit } from "@redoubt/application/test";
 import { beforeEach, describe, expect, test } from "vitest";
 import { z } from "zod";

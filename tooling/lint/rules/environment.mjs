@@ -10,7 +10,7 @@ const allowed = [
   /^apps\/(cluster|cli|console)\/src\/env\.ts$/,
   /^apps\/console\/src\/instrumentation\.ts$/,
   /^packages\/(database|delivery)\/src\/env\.ts$/,
-  /^packages\/application\/src\/test-kit\/env\.ts$/,
+  /^packages\/application\/src\/test-kit\/cluster\/env\.ts$/,
   /^(tooling|e2e)\//,
   /(^|\/)[\w-]+\.config\.\w+$/,
 ];

@@ -2,12 +2,14 @@
  * Imports in apps/cluster/src point down the list of layers, and in the manager from the root to the subjects to the
  * base. No folders with the same parent import each other, directly or through others. Types count too.
  * The manager's sections only sort its subjects, so all subjects count as having the same parent.
+ * Imports in packages/application/src point down a list of their own, which names every folder.
  */
 import { posix } from "node:path";
-import { clusterLayers, managerBase } from "../boundary-table.mjs";
+import { applicationLayers, clusterLayers, managerBase } from "../boundary-table.mjs";
 
 const source = "apps/cluster/src/";
 const manager = `${source}configuration-manager/`;
+const application = "packages/application/src/";
 const managerLayers = ["root", "subject", "base"];
 
 /** @typedef {{ file: string, line: number, target: string }} Edge */
@@ -82,6 +84,36 @@ function folderCycles(edges) {
   return [...graph.keys()].flatMap((folder) => visit(folder, []));
 }
 
+/**
+ * @param {import("../project.mjs").SourceFile[]} files
+ * @param {string} folder
+ * @returns {Edge[]} their relative imports that stay in the folder
+ */
+const edgesOf = (files, folder) =>
+  files.flatMap(({ path: file, imports }) =>
+    imports
+      .filter(({ from }) => from.startsWith("."))
+      .map(({ from, line }) => ({ file, line, target: posix.join(posix.dirname(file), from) }))
+      .filter(({ target }) => target.startsWith(folder)),
+  );
+
+/** @param {import("../project.mjs").Project} project */
+function applicationProblems(project) {
+  const files = project.files.filter(({ path, isTest }) => path.startsWith(application) && !isTest);
+  /** @param {string} path */
+  const folderOf = (path) => posix.dirname(path.slice(application.length));
+  const unlisted = files.flatMap(({ path }) => {
+    const message = `add ${folderOf(path)} to applicationLayers in tooling/lint/boundary-table.mjs`;
+    return applicationLayers.includes(folderOf(path)) ? [] : [{ file: path, line: 1, message }];
+  });
+  const upwards = edgesOf(files, application).flatMap(({ file, line, target }) => {
+    const [from, to] = [folderOf(file), folderOf(target)];
+    const message = `${from} may not import ${to}, which is a higher layer`;
+    return applicationLayers.indexOf(to) < applicationLayers.indexOf(from) ? [{ file, line, message }] : [];
+  });
+  return [...unlisted, ...upwards];
+}
+
 /** @type {import("../project.mjs").Rule} */
 export const rule = {
   name: "layers",
@@ -94,16 +126,12 @@ export const rule = {
       if (clusterLayers.includes(own) || own.endsWith(".ts")) return [];
       return [{ file: path, line: 1, message: `add ${own} to clusterLayers in tooling/lint/boundary-table.mjs` }];
     });
-    const edges = files.flatMap(({ path: file, imports }) =>
-      imports
-        .filter(({ from }) => from.startsWith("."))
-        .map(({ from, line }) => ({ file, line, target: posix.join(posix.dirname(file), from) }))
-        .filter(({ target }) => target.startsWith(source)),
-    );
+    const edges = edgesOf(files, source);
     const upwards = edges.flatMap((edge) => {
       const message = upwardProblem(edge);
       return message === undefined ? [] : [{ file: edge.file, line: edge.line, message }];
     });
-    return [...unlisted, ...upwards, ...folderCycles(edges.filter((edge) => !upwardProblem(edge)))];
+    const cycles = folderCycles(edges.filter((edge) => !upwardProblem(edge)));
+    return [...unlisted, ...upwards, ...cycles, ...applicationProblems(project)];
   },
 };

@@ -16,7 +16,7 @@ import {
   type PartedLeak,
   ReplyWatch,
   type StoredRead,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import type { AcceptanceTestEffect, AcceptanceTestedInput, DerivedInput, DeriveEffect } from "@redoubt/protocol";
 import { type Batch, type Decision, isDryRunId, type PolicyReport, type Verdict } from "@redoubt/shared";
 import { type LoadedApplication, sha256 } from "../applications/load-application.ts";

@@ -1,4 +1,4 @@
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { MemoryRows } from "@redoubt/protocol";
 import type { Batch, Decision } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";

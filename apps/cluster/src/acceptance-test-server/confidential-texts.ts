@@ -7,7 +7,7 @@
  * no disk, and keeps in memory what it has seen since its start.
  */
 import { crc32 } from "node:zlib";
-import { ConfidentialIndex, type ContractJson } from "@redoubt/application";
+import { ConfidentialIndex, type ContractJson } from "@redoubt/application/internal";
 import { MemoryRows, type RowStore } from "@redoubt/protocol";
 import { assert, type Batch, type Decision, fromUtf8, LIMITS, parseStored, utf8 } from "@redoubt/shared";
 import { tryOr } from "../adapters/try-or.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { derivedReadsOf } from "@redoubt/application";
+import { derivedReadsOf } from "@redoubt/application/internal";
 import type { DerivedOutcome } from "@redoubt/protocol";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { bundleApplication } from "../applications/bundle-application.ts";

@@ -1,5 +1,5 @@
 /** What a tester has seen of policies in requests that passed, until its next health report. */
-import type { StoredRecord, Violation } from "@redoubt/application";
+import type { StoredRecord, Violation } from "@redoubt/application/internal";
 import {
   FAILURE_DETAIL_MAX,
   isDryRunId,

@@ -1,4 +1,4 @@
-import { ConfidentialIndex, type ContractJson, type FindConfidential } from "@redoubt/application";
+import { ConfidentialIndex, type ContractJson, type FindConfidential } from "@redoubt/application/internal";
 import { MemoryRows } from "@redoubt/protocol";
 import fc from "fast-check";
 import { expect, it, vi } from "vitest";

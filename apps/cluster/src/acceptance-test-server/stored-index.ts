@@ -15,7 +15,7 @@ import {
   type ConfidentialOwners,
   type ContractJson,
   type FindConfidential,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import type { Row, RowStore } from "@redoubt/protocol";
 import { assert, ByteReader, ByteWriter, fromUtf8, RecentlyUsed } from "@redoubt/shared";
 import { FilteredTable } from "./filtered-table.ts";

@@ -4,7 +4,7 @@
  * the filter knows the prefix, and reads the store only when it knows a whole string. Clients choose many of the
  * strings, so the hashes have a secret seed.
  */
-import { CONFIDENTIAL_LENGTH_MIN } from "@redoubt/application";
+import { CONFIDENTIAL_LENGTH_MIN } from "@redoubt/application/internal";
 import { ByteReader, ByteWriter } from "@redoubt/shared";
 import { BUCKET_BITS, type FilteredTable } from "./filtered-table.ts";
 

@@ -1,5 +1,11 @@
 /** The cores' view of an application, built from the contract's JSON. No application code runs here. */
-import { type ContractJson, correlationOf, evaluateHome, objectContractOf, StoredData } from "@redoubt/application";
+import {
+  type ContractJson,
+  correlationOf,
+  evaluateHome,
+  objectContractOf,
+  StoredData,
+} from "@redoubt/application/internal";
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
 import type { LoadedApplication } from "./load-application.ts";

@@ -8,7 +8,7 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, realpath, rename, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type ContractJson, type ContractProblem, problemLine } from "@redoubt/application";
+import { type ContractJson, type ContractProblem, problemLine } from "@redoubt/application/internal";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
 import { acceptanceCodeOf } from "./trusted-code/acceptance-code.ts";

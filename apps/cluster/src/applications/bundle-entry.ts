@@ -3,7 +3,7 @@
  * `@redoubt/application` and zod always come from this installation, wherever the application's folder is.
  */
 import { join, sep } from "node:path";
-import type { ContractProblem } from "@redoubt/application";
+import type { ContractProblem } from "@redoubt/application/internal";
 import { platformPackages } from "@redoubt/application/platform-packages";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";

@@ -7,8 +7,8 @@ import { execFile } from "node:child_process";
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { ContractJson, ContractProblem } from "@redoubt/application";
-import { needsHandler, upgradeProblems } from "@redoubt/application";
+import type { ContractJson, ContractProblem } from "@redoubt/application/internal";
+import { needsHandler, upgradeProblems } from "@redoubt/application/internal";
 import type { Result } from "@redoubt/shared";
 import { FIRST_SCHEMA_VERSION, fail, ok } from "@redoubt/shared";
 import { APPLICATION_ENVIRONMENT } from "../env.ts";
@@ -27,7 +27,7 @@ const SOURCES = "sources.txt";
 
 const EVALUATE_CONTRACT = `
 import { readFileSync } from "node:fs";
-import { checkUpgrades, compileContract, prepareAcceptance, withCounters, withPolicies, withPredicates, withStrength } from "@redoubt/application";
+import { checkUpgrades, compileContract, prepareAcceptance, withCounters, withPolicies, withPredicates, withStrength } from "@redoubt/application/internal";
 import definition from "./contract.ts";
 const contract = compileContract(definition);
 let answer = contract;

@@ -1,4 +1,4 @@
-import { compileContract, defineContract, OMITTED_PASSWORD, secret } from "@redoubt/application";
+import { compileContract, defineContract, OMITTED_PASSWORD, secret } from "@redoubt/application/internal";
 import { canonicalJson } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { z } from "zod";

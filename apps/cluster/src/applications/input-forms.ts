@@ -1,5 +1,11 @@
 /** The forms of an input that screening, backtests and probes use. The regulator and the manager share this code. */
-import { type ContractJson, normalizedInput, operationOf, readersOf, withDummySecrets } from "@redoubt/application";
+import {
+  type ContractJson,
+  normalizedInput,
+  operationOf,
+  readersOf,
+  withDummySecrets,
+} from "@redoubt/application/internal";
 import type { RegulatedApplication } from "@redoubt/protocol";
 import { canonicalJson } from "@redoubt/shared";
 import { parseInput } from "./parsing/parsed-inputs.ts";

@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { type ApplicationFiles, arbitraryOf, TestKit } from "@redoubt/application/test";
 import { canonicalJson, excessOf, type Verdict } from "@redoubt/shared";
 import fc from "fast-check";

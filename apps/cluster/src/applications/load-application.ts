@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { z } from "zod";
 
 /** The files of a bundle besides the manifest. The workers' code is in it, so the hash names exactly what runs. */

@@ -1,5 +1,5 @@
 /** The field names that the learner needs from a contract, to tell ordinary fields from unusual ones. */
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import type { RegulatedOperation } from "@redoubt/protocol";
 import type { StoredField } from "@redoubt/shared";
 

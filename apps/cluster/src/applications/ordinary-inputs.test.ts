@@ -1,4 +1,4 @@
-import { compileContract, defineContract, type OperationContract, secret } from "@redoubt/application";
+import { compileContract, defineContract, type OperationContract, secret } from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { ordinaryInputsOf } from "./ordinary-inputs.ts";

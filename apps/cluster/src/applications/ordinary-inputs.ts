@@ -3,7 +3,7 @@
  * fields, because another set of fields takes another path through the handler. Values come from verified inputs, or are
  * made up from the schema. Undeclared fields are dropped, lists are shortened, and sealed secrets stay.
  */
-import type { JsonSchema, OperationContract } from "@redoubt/application";
+import type { JsonSchema, OperationContract } from "@redoubt/application/internal";
 import type { OrdinaryInputs } from "@redoubt/protocol";
 import { canonicalJson } from "@redoubt/shared";
 import { sampleValue } from "./sample-values.ts";

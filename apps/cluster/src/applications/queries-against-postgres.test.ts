@@ -1,6 +1,12 @@
 /** Seeded queries over every type that an index accepts give the same results as SQL does on a real PostgreSQL. */
 import { join } from "node:path";
-import { type ContractJson, compileContract, factsOfTicket, resolveScope, StoredData } from "@redoubt/application";
+import {
+  type ContractJson,
+  compileContract,
+  factsOfTicket,
+  resolveScope,
+  StoredData,
+} from "@redoubt/application/internal";
 import fc from "fast-check";
 import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";

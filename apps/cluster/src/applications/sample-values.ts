@@ -1,5 +1,5 @@
 /** Makes up an unremarkable value for a field of an input. */
-import type { JsonSchema } from "@redoubt/application";
+import type { JsonSchema } from "@redoubt/application/internal";
 
 const BY_FORMAT: Readonly<Record<string, (nonce: string) => string>> = {
   email: (nonce) => `sample${nonce}@example.org`,

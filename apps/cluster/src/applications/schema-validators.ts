@@ -2,8 +2,8 @@
  * Validates inputs by their JSON Schema alone, so that bundles whose contracts have no rules keep their behaviour. It
  * also checks that a schema meant for other readers can be parsed.
  */
-import type { JsonSchema } from "@redoubt/application";
-import { describe } from "@redoubt/application";
+import type { JsonSchema } from "@redoubt/application/internal";
+import { describe } from "@redoubt/application/internal";
 import type { ErrorObject } from "ajv";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import addFormats from "ajv-formats";

@@ -12,7 +12,7 @@ import {
   reportedConflict,
   type JsonSchema,
   sealedInputProblems,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import type { Hasher, RegulatedApplication, RegulatedOperation } from "@redoubt/protocol";
 import { LIMITS } from "@redoubt/shared";
 import { createHasher } from "../runtime/hasher.ts";

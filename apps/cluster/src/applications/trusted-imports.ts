@@ -2,12 +2,12 @@
  * What trusted code may import, checked on the import graph of a bundle. Paths in the graph are relative to the
  * application's folder, with symbolic links resolved. Pure.
  */
-import type { ContractProblem } from "@redoubt/application";
+import type { ContractProblem } from "@redoubt/application/internal";
 import type { Metafile } from "esbuild";
 
 export type ImportGraph = Metafile["inputs"];
 
-export const ALLOWED_PACKAGES = /^(@?redoubt\/application|zod)(\/.*)?$/;
+export const ALLOWED_PACKAGES = /^(@?redoubt\/application|zod(\/.*)?)$/;
 
 export const isInFolder = (path: string): boolean => !/(^|\/)(\.\.|node_modules)\//.test(path);
 /** Some file systems ignore case. */

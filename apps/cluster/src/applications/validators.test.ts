@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { compileContract, defineContract, evaluateAccess } from "@redoubt/application";
+import { compileContract, defineContract, evaluateAccess } from "@redoubt/application/internal";
 import { afterAll, describe, expect, test } from "vitest";
 import { z } from "zod";
 import { Bundles } from "../workers/testing.ts";

@@ -3,8 +3,8 @@
  * valid object names. Each problem names the field, the expected value and the kind of value received. It never quotes
  * a string, which could be a secret sent in the wrong field.
  */
-import type { ContractJson } from "@redoubt/application";
-import { inputProblems, readersOf } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
+import { inputProblems, readersOf } from "@redoubt/application/internal";
 import type { SchemaValidator } from "./schema-validators.ts";
 import { schemaCompiler } from "./schema-validators.ts";
 

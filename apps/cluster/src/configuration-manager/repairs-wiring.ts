@@ -1,6 +1,6 @@
 /** Connects repairs to the rest of the manager. */
 import { join } from "node:path";
-import { StoredData } from "@redoubt/application";
+import { StoredData } from "@redoubt/application/internal";
 import { tryOr } from "../adapters/try-or.ts";
 import { keyDeriver, readUserKeys } from "../traffic-regulator/end-users/user-keys.ts";
 import type { Staff } from "./access/staff/staff.ts";

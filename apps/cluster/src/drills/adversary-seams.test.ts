@@ -1,5 +1,5 @@
 import { leakForeignSecret, type SeededAdversaryFactory, wrongReplyRightState } from "@redoubt/adversary";
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { describe, expect, test } from "vitest";
 import type { ExecutionServerSeams } from "../execution-server/execution-server.ts";
 import { adversarySeams } from "./adversary-seams.ts";

@@ -10,7 +10,7 @@ import {
   type SeededAdversaryFactory,
   together,
 } from "@redoubt/adversary";
-import { type ContractJson, operationOf, refusalProblem } from "@redoubt/application";
+import { type ContractJson, operationOf, refusalProblem } from "@redoubt/application/internal";
 import { canonicalJson, type ToExecutionServer, trimOldest } from "@redoubt/shared";
 import type { SeamsFactory } from "../execution-server/execution-server.ts";
 import { createHasher } from "../runtime/hasher.ts";

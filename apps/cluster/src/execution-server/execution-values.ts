@@ -1,5 +1,5 @@
 /** Converts between the stored bytes that the core handles and the schema-versioned values that workers handle. */
-import { type ContractJson, normalizedInput, objectContractOf, storedOutput } from "@redoubt/application";
+import { type ContractJson, normalizedInput, objectContractOf, storedOutput } from "@redoubt/application/internal";
 import type { ExecutionServerEffect, ExecutionServerInput } from "@redoubt/protocol";
 import { FIRST_SCHEMA_VERSION, isDryRunId, parseStored } from "@redoubt/shared";
 import { parseInput } from "../applications/parsing/parsed-inputs.ts";

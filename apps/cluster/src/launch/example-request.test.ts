@@ -1,4 +1,4 @@
-import { compileContract, defineContract } from "@redoubt/application";
+import { compileContract, defineContract } from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { createValidators } from "../applications/validators.ts";

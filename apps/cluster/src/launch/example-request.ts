@@ -2,7 +2,7 @@
  * Builds an example request for the application that has just started. It prefers a read operation on an object of the
  * initial state, so that the response shows something.
  */
-import type { ContractJson, JsonSchema } from "@redoubt/application";
+import type { ContractJson, JsonSchema } from "@redoubt/application/internal";
 import { createValidators } from "../applications/validators.ts";
 
 export interface ExampleRequest {

@@ -20,7 +20,7 @@ import {
 } from "../adapters/certificates/certificate-authority.ts";
 import { generateEvidenceKeyPair } from "../adapters/certificates/index.ts";
 import { publicMembershipKeys } from "../adapters/certificates/staged-secrets.ts";
-import { requiredEdits } from "@redoubt/application";
+import { requiredEdits } from "@redoubt/application/internal";
 import { bundleApplication, bundleProblemText } from "../applications/bundle-application.ts";
 import { RefusedError, UsageError } from "../runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";

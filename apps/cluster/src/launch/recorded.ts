@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { shellWord } from "@redoubt/shared";
 import { bundleApplication, bundleProblemText } from "../applications/bundle-application.ts";
 import { type ApplicationManifest, loadApplication, readManifest } from "../applications/load-application.ts";

@@ -3,7 +3,7 @@
  * rereads the journal in the background to find corruption.
  */
 import { randomBytes } from "node:crypto";
-import type { PartedLeak } from "@redoubt/application";
+import type { PartedLeak } from "@redoubt/application/internal";
 import {
   type AcceptanceTestEffect,
   createStateReplica,

@@ -1,5 +1,5 @@
 /** The regulator's part in delivering effects: it admits the manager's requests and notifies the manager of new effects. */
-import { userOf } from "@redoubt/application";
+import { userOf } from "@redoubt/application/internal";
 import { PROBLEM_TYPE_BASE, type TrafficRegulator, type TrafficRegulatorEffect } from "@redoubt/protocol";
 import type { RequestId, SystemReplyMessage, SystemRequestMessage } from "@redoubt/shared";
 import { isSystemPrincipal, LOGOUT_OPERATION } from "@redoubt/shared";

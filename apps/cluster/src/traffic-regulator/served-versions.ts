@@ -1,5 +1,5 @@
 /** The loaded application versions, each with its contract, routes and validators. */
-import { type ContractJson, sendsCode } from "@redoubt/application";
+import { type ContractJson, sendsCode } from "@redoubt/application/internal";
 import type { RegulatedApplication } from "@redoubt/protocol";
 import { type ServedContract, serveContract } from "../applications/served-contract.ts";
 import type { ComponentBasis } from "../server-base/component.ts";

@@ -7,7 +7,7 @@ import { hash } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { parentPort, workerData } from "node:worker_threads";
-import type { AcceptanceOutcome, AcceptanceRecord, ContractJson, ReadOutcome } from "@redoubt/application";
+import type { AcceptanceOutcome, AcceptanceRecord, ContractJson, ReadOutcome } from "@redoubt/application/internal";
 import {
   deriveRead,
   judgeStored,
@@ -16,7 +16,7 @@ import {
   prepareAcceptance,
   runAcceptance,
   useNativeSha256,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { SourcePlaces } from "./source-places.ts";
 import { type PostedTest, type PostedTests, storedRecordOf } from "./test-messages/posted-tests.ts";
 import { ReceivedVersions } from "./test-messages/thread-versions.ts";

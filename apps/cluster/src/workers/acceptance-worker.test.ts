@@ -1,6 +1,6 @@
 import { cpSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { AcceptanceRecord, StoredRecord } from "@redoubt/application";
+import type { AcceptanceRecord, StoredRecord } from "@redoubt/application/internal";
 import { canonicalJson, type Verdict } from "@redoubt/shared";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { LoadedApplication } from "../applications/load-application.ts";

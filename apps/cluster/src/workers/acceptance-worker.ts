@@ -13,7 +13,7 @@ import {
   type StoredRead,
   type StoredRecord,
   type Violation,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import type { DerivedOutcome } from "@redoubt/protocol";
 import { READ_ENDED_THREAD, type Verdict } from "@redoubt/shared";
 import { threadWaitedMs } from "../adapters/supervisor/index.ts";

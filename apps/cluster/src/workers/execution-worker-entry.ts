@@ -13,7 +13,7 @@
 import { readFileSync, writeSync } from "node:fs";
 import { Socket } from "node:net";
 import { pathToFileURL } from "node:url";
-import type { ContractJson, OperationRun } from "@redoubt/application";
+import type { ContractJson, OperationRun } from "@redoubt/application/internal";
 import {
   decideOperation,
   derivedId,
@@ -24,7 +24,7 @@ import {
   ObjectExists,
   runOperation,
   valueNow,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { duplicateReport } from "@redoubt/shared";
 import { captureConsole } from "./console-output.ts";
 import type { ExecutionOutput, ShellFrame, WorkerFrame } from "./execution-frames.ts";

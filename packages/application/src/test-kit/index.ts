@@ -1,14 +1,41 @@
 /** `redoubt/test`: tests and attacks an application without a cluster. */
-import { useClusterTimeZoneAndLocale } from "./env.ts";
+import { useClusterTimeZoneAndLocale } from "./cluster/env.ts";
 
-export * from "./arbitraries.ts";
+export { arbitraryOf, type ArbitraryOptions } from "./cluster/arbitraries.ts";
 export { type AttackOptions, attack } from "./attack/attack.ts";
 export { attackFolder } from "./attack/folder.ts";
-export type { Scenarios } from "./attack/scenarios.ts";
-export type * from "./attack/types.ts";
-export type { CallAnswer } from "./outbox.ts";
-export * from "./requests.ts";
-export * from "./test-kit.ts";
+export type { Scenarios } from "./cases/scenarios.ts";
+export type {
+  HonestCase,
+  Forgery,
+  Harm,
+  Suggestion,
+  Survivor,
+  SchemaStop,
+  AppendableReply,
+  OtherCaller,
+  Example,
+  Tally,
+  BehaviourReport,
+  Defect,
+  OperationReport,
+  MutantFate,
+  MutantReport,
+  MistakeHarm,
+  PassedMistake,
+  AcceptanceMutantReport,
+  AttackReport,
+} from "./cases/types.ts";
+export type { CallAnswer } from "./cluster/outbox.ts";
+export { type RequestsOptions, type GeneratedRequest, inputsOf, requestsOf } from "./cluster/requests.ts";
+export {
+  type ApplicationFiles,
+  type TrialRequest,
+  type TrialOutcome,
+  type Trial,
+  TestKit,
+  problemText,
+} from "./cluster/test-kit.ts";
 
 // An application may compute dates or create formatters while it is imported.
 useClusterTimeZoneAndLocale();

@@ -22,7 +22,7 @@ import {
   StoredData,
   type StoredRead,
   userOf,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import {
   type AcceptanceTestEffect,
   type ApplicationPort,

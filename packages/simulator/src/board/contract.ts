@@ -15,7 +15,7 @@ import {
   prepareAcceptance,
   resultsIn,
   secret,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { z } from "zod";
 
 export const MEMBERS = Array.from({ length: 6 }, (_, index) => `honest-${index + 1}`);

@@ -6,7 +6,7 @@ import {
   buildScopeOf,
   planIndexChange,
   storedTypes,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { board, secondContract, withRoutines } from "./contract.ts";
 
 export const BOARD_VERSION = "board";

@@ -1,6 +1,6 @@
 /** Builds the cores of a simulated cluster, and holds the few details of their types that the world needs. */
 import type { AdversaryTools } from "@redoubt/adversary";
-import { indexLayoutOf, userOf } from "@redoubt/application";
+import { indexLayoutOf, userOf } from "@redoubt/application/internal";
 import {
   type ApplicationPort,
   composeReply,

@@ -2,7 +2,7 @@
  * A deployment that changes the board's indexes. The steps are those of the real manager; this carries them out in virtual
  * time, and now and then crashes and continues from what it has saved.
  */
-import { BATCH_OBJECT } from "@redoubt/application";
+import { BATCH_OBJECT } from "@redoubt/application/internal";
 import {
   BUILD_START,
   type BuildOutcome,

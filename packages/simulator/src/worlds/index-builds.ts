@@ -1,6 +1,6 @@
 /** Worlds in which the board's indexes change while its clients write. */
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
-import { BATCH_OBJECT } from "@redoubt/application";
+import { BATCH_OBJECT } from "@redoubt/application/internal";
 import { boardClients, servingBoard } from "../board/plan.ts";
 import type { DeploymentPlan } from "../cluster/deployment.ts";
 import { seededRandom } from "../random.ts";

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import type { Unchecked } from "@redoubt/application";
+import type { Unchecked } from "@redoubt/application/internal";
 import { CommandFailure } from "../../failure.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
 

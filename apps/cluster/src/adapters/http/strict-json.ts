@@ -5,7 +5,7 @@
  *
  * A provider's JSON is read with a schema. What that drops is skipped without being built, and only has to be JSON.
  */
-import type { KeptFields } from "@redoubt/application";
+import type { KeptFields } from "@redoubt/application/internal";
 
 export interface JsonFault {
   /** Character position in the text, 0 for the first. */

@@ -1,6 +1,6 @@
 /** Checks an expression's use of `input` against the operations' schemas: a misspelt field would never match. */
 import type { ASTNode } from "@marcbachmann/cel-js";
-import { type JsonSchema, nearestName } from "@redoubt/application";
+import { type JsonSchema, nearestName } from "@redoubt/application/internal";
 import type { ExpressionError } from "@redoubt/protocol";
 import { constantOf } from "./compiler.ts";
 import { COMPREHENSIONS } from "./comprehensions.ts";

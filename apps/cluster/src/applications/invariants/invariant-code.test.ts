@@ -1,4 +1,4 @@
-import { type ContractJson, planIndexChange, storedTypes } from "@redoubt/application";
+import { type ContractJson, planIndexChange, storedTypes } from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { withInvariantCode } from "./invariant-code.ts";
 

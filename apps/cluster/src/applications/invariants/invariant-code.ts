@@ -1,5 +1,5 @@
 /** A function's own text does not show that a helper or a constant has changed its meaning, so this digests all that it uses. Pure. */
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import type { AnyNode } from "acorn";
 import { full } from "acorn-walk";
 import { statementsOf } from "../handler-imports/module-code.ts";

@@ -5,7 +5,7 @@ import {
   type JsonSchema,
   type OperationContract,
   refusalOnConflict,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 
 /** The members that such a problem document has besides the usual ones. Undefined if the operation cannot get one. */
 export function conflictMembers(contract: ContractJson, operation: OperationContract): JsonSchema | undefined {

@@ -8,7 +8,7 @@ import {
   type OperationRoute,
   publicUrlFields,
   routeFields,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 
 type Json = Readonly<Record<string, unknown>>;
 

@@ -2,8 +2,8 @@
  * Embeds a contract's schemas in an OpenAPI document. References there are relative to the document root, so referenced
  * schemas become components: recursive schemas, and those that the developer gave an id.
  */
-import type { JsonSchema } from "@redoubt/application";
-import { definitionName, mapSchemas } from "@redoubt/application";
+import type { JsonSchema } from "@redoubt/application/internal";
+import { definitionName, mapSchemas } from "@redoubt/application/internal";
 
 const COMPONENTS = "#/components/schemas/";
 const COMPONENT_NAME = /^[A-Za-z0-9._-]+$/;

@@ -1,6 +1,6 @@
 /** The client API of an application as OpenAPI 3.1, from the contract's own JSON Schemas (`GET /v1/openapi.json`). */
-import type { ContractJson, JsonSchema, OperationContract, OperationRoute } from "@redoubt/application";
-import { csvColumnsOf, isSchedulerOnly, refusalType } from "@redoubt/application";
+import type { ContractJson, JsonSchema, OperationContract, OperationRoute } from "@redoubt/application/internal";
+import { csvColumnsOf, isSchedulerOnly, refusalType } from "@redoubt/application/internal";
 import { conflictMembers } from "./openapi-conflicts.ts";
 import {
   anyOf,

@@ -5,7 +5,7 @@ import {
   ParsedObjects,
   recordOfStored,
   type StoredRecord,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { LARGE_INPUT_LENGTH, parseInput } from "./parsed-inputs.ts";
 
 /** The main thread's cache, for all application versions. */

@@ -2,7 +2,7 @@
  * Turns the strings of a path and a query string into the values that an input's schema asks for. A string that cannot be
  * converted is passed on unchanged, so that the schema reports it like any other wrong value. Pure.
  */
-import { alternativesOf, itemsOf, type JsonSchema, typesOf } from "@redoubt/application";
+import { alternativesOf, itemsOf, type JsonSchema, typesOf } from "@redoubt/application/internal";
 import type { FieldProblem } from "@redoubt/protocol";
 import { parseStrictJson } from "../../adapters/http/strict-json.ts";
 import { tryOr } from "../../adapters/try-or.ts";

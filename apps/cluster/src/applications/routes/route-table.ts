@@ -14,7 +14,7 @@ import {
   rangeFiltersOf,
   refusalType,
   routeFields,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { tryOr } from "../../adapters/try-or.ts";
 import { Cors } from "./cors.ts";
 import { type Parameter, parameterFor } from "./parameters.ts";

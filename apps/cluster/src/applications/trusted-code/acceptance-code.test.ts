@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { requiredEdits } from "@redoubt/application";
+import { requiredEdits } from "@redoubt/application/internal";
 import { expect, onTestFinished, test } from "vitest";
 import { bundleApplication } from "../bundle-application.ts";
 

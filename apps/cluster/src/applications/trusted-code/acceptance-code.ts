@@ -1,5 +1,5 @@
 /** What only the text of acceptance.ts and its helpers tells: its literals, and where it is asynchronous. */
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { type AnyNode, type Comment, parse } from "acorn";
 import { fullAncestor } from "acorn-walk";
 

@@ -10,7 +10,7 @@ import {
   isKeptAt,
   keptFieldsOf,
   readResponse,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { isTemporary, reasonIn } from "@redoubt/delivery";
 import { basicAuthorization, failureOf, type HttpAnswer, isUnsent, requestOutbound } from "@redoubt/delivery/http";
 import { readRetryAfter } from "@redoubt/shared";

@@ -2,7 +2,7 @@
  * What is known about a call's earlier attempts. The schema of an outbox entry is part of each bundle, including those that are
  * deployed already, so this is stored as a tag before the entry's `error`: `[sent 120] 503 Service Unavailable`.
  */
-import { OUTBOX_ERROR_LENGTH_MAX, type OutboxEntry } from "@redoubt/application";
+import { OUTBOX_ERROR_LENGTH_MAX, type OutboxEntry } from "@redoubt/application/internal";
 
 export interface CallState {
   /**

@@ -5,7 +5,7 @@ import {
   type ContractDefinition,
   callResult,
   type OutboxEffect,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { TestKit } from "@redoubt/application/test";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";

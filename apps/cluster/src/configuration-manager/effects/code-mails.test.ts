@@ -1,4 +1,4 @@
-import { type CodeMail, type MailPayload, readCode } from "@redoubt/application";
+import { type CodeMail, type MailPayload, readCode } from "@redoubt/application/internal";
 import { expect, test, vi } from "vitest";
 import { codeSigner, deriveUserKeys } from "../../traffic-regulator/end-users/user-keys.ts";
 import { CodeMails } from "./code-mails.ts";

@@ -6,7 +6,7 @@ import {
   type MailPayload,
   withCode,
   writeCode,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { trimOldest } from "@redoubt/shared";
 import { codeSigner, type UserKeys } from "../../traffic-regulator/end-users/user-keys.ts";
 import type { DeliveryOutcome } from "./deliver.ts";

@@ -6,7 +6,7 @@ import {
   isCodeMail,
   type MailPayload,
   type OutboxEffect,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { asciiDomainOf, type MailMessage, type Outcome, type Pacer, type Retry, sendJson } from "@redoubt/delivery";
 import { SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import { signatureOf } from "../../adapters/webhook/signatures.ts";

@@ -10,7 +10,7 @@ import {
   type OutboxInput,
   type OutboxOutput,
   type OutboxProgress,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { EFFECT_RETRIES, retryDelayMs, SLOW_MS } from "@redoubt/delivery";
 import { messageOf } from "../../archive/file-errors.ts";
 import type { DeliveryOutcome } from "./deliver.ts";

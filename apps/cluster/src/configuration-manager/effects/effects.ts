@@ -9,7 +9,7 @@ import {
   type OutboxEffect,
   type OutboxEntry,
   type OutboxState,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import type { MailMessage, Outcome } from "@redoubt/delivery";
 import type {
   ControlMessage,

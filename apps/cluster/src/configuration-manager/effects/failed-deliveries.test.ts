@@ -1,4 +1,4 @@
-import type { OutboxEntry } from "@redoubt/application";
+import type { OutboxEntry } from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { selectFailed } from "./failed-deliveries.ts";
 

@@ -1,5 +1,5 @@
 /** Selects the failed deliveries that one call retries or discards. */
-import type { OutboxEntry } from "@redoubt/application";
+import type { OutboxEntry } from "@redoubt/application/internal";
 import { checkPreview, previewIdOf } from "../api/previews.ts";
 
 const BULK_MAX = 5_000;

@@ -1,5 +1,5 @@
 /** The application's effects: their destinations, and the deliveries that are pending or have failed. */
-import { OUTBOX_STATES } from "@redoubt/application";
+import { OUTBOX_STATES } from "@redoubt/application/internal";
 import { mailboxSchema } from "@redoubt/delivery";
 import { z } from "zod";
 import { identifierInput, nameInput as name, reasonInput } from "../api/inputs.ts";

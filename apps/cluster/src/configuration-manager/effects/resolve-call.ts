@@ -1,5 +1,5 @@
 /** An operator's decision about a call whose outcome is unknown, after asking the provider. */
-import type { CallContract, CallOutcome, OutboxEffect } from "@redoubt/application";
+import type { CallContract, CallOutcome, OutboxEffect } from "@redoubt/application/internal";
 import { canonicalJson } from "@redoubt/shared";
 import { AdministrationError } from "../api/actor.ts";
 import { failedCall, outcomeOf, withoutCredentials } from "./call-provider.ts";

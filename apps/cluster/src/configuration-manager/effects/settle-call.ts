@@ -11,7 +11,7 @@ import {
   isRepeatable,
   keyHeaderOf,
   type OutboxEffect,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { type Retry, TOO_MANY_REQUESTS } from "@redoubt/delivery";
 import { messageOf } from "../../archive/file-errors.ts";
 import { callProvider, failedCall, type UnsuccessfulAttempt } from "./call-provider.ts";

@@ -1,4 +1,4 @@
-import { MASK, type OutboxEntry } from "@redoubt/application";
+import { MASK, type OutboxEntry } from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { maskedError, maskedErrors } from "./shown-errors.ts";
 import type { CallOutbox } from "./system-requests.ts";

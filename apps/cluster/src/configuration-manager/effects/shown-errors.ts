@@ -1,5 +1,5 @@
 /** Every role sees why a delivery failed, and receivers quote what they were sent. The stored error stays as it is. */
-import { MASK, maskQuotes, OUTBOX_BATCH_MAX, type OutboxEntry } from "@redoubt/application";
+import { MASK, maskQuotes, OUTBOX_BATCH_MAX, type OutboxEntry } from "@redoubt/application/internal";
 import { withoutState } from "./call-state.ts";
 import type { CallOutbox } from "./system-requests.ts";
 

@@ -1,6 +1,6 @@
 /** Requests that the manager makes through the primary regulator, under the cluster's own principals. */
 import { randomUUID } from "node:crypto";
-import type { OutboxInput, OutboxOperation, OutboxOutput } from "@redoubt/application";
+import type { OutboxInput, OutboxOperation, OutboxOutput } from "@redoubt/application/internal";
 import { canonicalJson, OUTBOX_PRINCIPAL, type SystemReplyMessage, type SystemRequestMessage } from "@redoubt/shared";
 import { AdministrationError } from "../api/actor.ts";
 import { Questions } from "../links/questions.ts";

@@ -5,7 +5,7 @@
 import { cpus, setPriority } from "node:os";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import {
   createStateReplica,
   DEFAULT_MEMORY,

@@ -17,7 +17,7 @@ import {
   replaceSecrets,
   takesCode,
   valueAtPath,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { type AdmitRequest, describeProblems, normaliseAddress, problemResponse } from "@redoubt/protocol";
 import { canonicalJson, LIMITS, LOGOUT_OPERATION, REHASH_OPERATION } from "@redoubt/shared";
 import type { Answer } from "../http/index.ts";

@@ -7,7 +7,7 @@ import {
   refusalProblem,
   splitAccountPart,
   withToken,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { canonicalJson } from "@redoubt/shared";
 import type { Answer } from "../http/index.ts";
 

@@ -1,4 +1,4 @@
-import { type CodeClaim, writeCode } from "@redoubt/application";
+import { type CodeClaim, writeCode } from "@redoubt/application/internal";
 import { beforeEach, expect, test, vi } from "vitest";
 import { Site } from "./gate.test-support.ts";
 import { codeSigner, deriveUserKeys } from "./user-keys.ts";

@@ -1,5 +1,5 @@
 /** A gate in front of a scripted core that keeps accounts the way testers derive them, and records all that reaches it. */
-import { compileContract, type LogoutInput, refusalProblem, secret, valueAtPath } from "@redoubt/application";
+import { compileContract, type LogoutInput, refusalProblem, secret, valueAtPath } from "@redoubt/application/internal";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
 import { canonicalJson, LOGOUT_OPERATION, REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
 import { z } from "zod";

@@ -3,7 +3,7 @@
  * reaching the core, and keeps credentials from reaching clients.
  */
 import { setTimeout as wait } from "node:timers/promises";
-import { type ContractJson, isDisabled, operationOf } from "@redoubt/application";
+import { type ContractJson, isDisabled, operationOf } from "@redoubt/application/internal";
 import { type AdmitRequest, normaliseAddress, problemResponse } from "@redoubt/protocol";
 import { isAccountOperation, type PasswordLoad, SESSION_OPERATION } from "@redoubt/shared";
 import type { UserIssuer } from "../../runtime/configuration/user-issuers.ts";

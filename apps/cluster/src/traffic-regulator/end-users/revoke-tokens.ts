@@ -1,6 +1,6 @@
 /** Logs a user out everywhere by giving the credential a new fingerprint. The password stays. */
 import { randomBytes } from "node:crypto";
-import { type ContractJson, operationOf, withoutFingerprint } from "@redoubt/application";
+import { type ContractJson, operationOf, withoutFingerprint } from "@redoubt/application/internal";
 import { problemResponse } from "@redoubt/protocol";
 import { canonicalJson, LOGOUT_OPERATION, REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
 import type { Answer } from "../http/index.ts";

@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { writeCode } from "@redoubt/application";
+import { writeCode } from "@redoubt/application/internal";
 import { beforeEach, expect, test } from "vitest";
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { useScratch } from "../../adapters/testing/scratch.test-support.ts";

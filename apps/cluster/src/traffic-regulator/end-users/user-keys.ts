@@ -4,7 +4,7 @@
  */
 import { createHmac, hkdfSync } from "node:crypto";
 import { readFileSync } from "node:fs";
-import type { SignCode } from "@redoubt/application";
+import type { SignCode } from "@redoubt/application/internal";
 import { z } from "zod";
 import { fileVersion } from "../../adapters/disk/file-version.ts";
 import { tryOr } from "../../adapters/try-or.ts";

@@ -1,5 +1,5 @@
 /** The form in which changes travel to a test thread: as stored text, with handles in place of versions. */
-import { type ContractJson, operationOf, type StoredRead, type StoredRecord } from "@redoubt/application";
+import { type ContractJson, operationOf, type StoredRead, type StoredRecord } from "@redoubt/application/internal";
 import { wantsMismatch } from "@redoubt/shared";
 import type { ReceivedVersions, SentVersions, VersionHandle, VersionUpdate } from "./thread-versions.ts";
 

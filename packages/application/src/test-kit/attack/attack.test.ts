@@ -3,10 +3,10 @@ import { z } from "zod";
 import acceptance from "../../../../../examples/bank/acceptance.ts";
 import contract from "../../../../../examples/bank/contract.ts";
 import execution from "../../../../../examples/bank/execution.ts";
-import { all, must, onlyChanges } from "../../acceptance/combinators.ts";
-import { defineContract } from "../../contract/define-contract.ts";
+import { all, must, onlyChanges } from "../../authoring/combinators.ts";
+import { defineContract } from "../../authoring/define-contract.ts";
+import type { AttackReport, Survivor } from "../cases/types.ts";
 import { attack } from "./attack.ts";
-import type { AttackReport, Survivor } from "./types.ts";
 import { weakened } from "./weak-bank.test-support.ts";
 
 const weakAcceptance = weakened(acceptance);

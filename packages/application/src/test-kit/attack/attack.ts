@@ -6,38 +6,38 @@
  */
 
 import { POLICY_CHECK } from "@redoubt/shared";
-import { jsonEqual } from "../../acceptance/json-values.ts";
-import { prepareAcceptance } from "../../acceptance/prepare-acceptance.ts";
-import type { AcceptanceRecord } from "../../acceptance/record.ts";
-import { compileContract } from "../../contract/compile-contract.ts";
-import type { OperationContract } from "../../contract/contract-json.ts";
-import { useNativeSha256 } from "../../data/name-hash.ts";
-import { isReserved } from "../../data/names.ts";
-import { normalizedInput } from "../../rules/contract-readers.ts";
-import { useClusterTimeZoneAndLocale } from "../env.ts";
-import { sha256 } from "../stored-state.ts";
-import { type ApplicationFiles, problemText } from "../test-kit.ts";
-import { type Suggest, suggesterOf } from "./advice/candidates.ts";
-import { type Bench, jobsOf, warmUp } from "./cases.ts";
-import { remedyOf } from "./advice/remedies.ts";
-import { isDetermined } from "./determined.ts";
-import { Forger, withoutIndexes } from "./forger.ts";
-import { attackWithBehaviours } from "./forging.ts";
-import { inThisProcess } from "./in-process.ts";
-import { type Execute, type ExecutionJob, resultOf, valueIn } from "./jobs.ts";
-import { conflictKey, refusalOnConflict } from "../../invariants/constraints.ts";
-import { Judge } from "./judging.ts";
-import { attackWithMistakes } from "./mutants/acceptance/mistakes.ts";
-import { attackWithMutants } from "./mutants/mutation.ts";
-import { sourcesOf, wordsOf } from "./mutants/sources.ts";
-import { repeatAsOthers } from "./other-callers.ts";
-import { refusalNameOf } from "./advice/other-candidates.ts";
-import { type AnyScenarios, playScenarios } from "./scenarios.ts";
-import { type Advise, SchemaStops, Survivors } from "./tallies.ts";
-import { Threads } from "./threads.ts";
-import type { AttackReport, Defect, HonestCase, OperationReport, Survivor } from "./types.ts";
-import { APPENDED } from "./forgeries/value-forgeries.ts";
-import { scenarioJobs } from "./variations.ts";
+import { compileContract } from "../../compiler/definition/compile-contract.ts";
+import { prepareAcceptance } from "../../engine/acceptance/prepare-acceptance.ts";
+import { conflictKey, refusalOnConflict } from "../../engine/constraints/constraints.ts";
+import type { AcceptanceRecord } from "../../engine/records/record.ts";
+import type { OperationContract } from "../../model/contract/contract-json.ts";
+import { isReserved } from "../../model/names/names.ts";
+import { normalizedInput } from "../../model/schemas/contract-readers.ts";
+import { jsonEqual } from "../../model/values/json-values.ts";
+import { useNativeSha256 } from "../../model/values/name-hash.ts";
+import { type Bench, jobsOf, warmUp } from "../cases/cases.ts";
+import { isDetermined } from "../cases/determined.ts";
+import { Forger, withoutIndexes } from "../cases/forger.ts";
+import { inThisProcess } from "../cases/in-process.ts";
+import { type Execute, type ExecutionJob, resultOf, valueIn } from "../cases/jobs.ts";
+import { Judge } from "../cases/judging.ts";
+import { type AnyScenarios, playScenarios } from "../cases/scenarios.ts";
+import type { AttackReport, Defect, HonestCase, OperationReport, Survivor } from "../cases/types.ts";
+import { scenarioJobs } from "../cases/variations.ts";
+import { useClusterTimeZoneAndLocale } from "../cluster/env.ts";
+import { sha256 } from "../cluster/stored-state.ts";
+import { type ApplicationFiles, problemText } from "../cluster/test-kit.ts";
+import { type Suggest, suggesterOf } from "../findings/candidates.ts";
+import { refusalNameOf } from "../findings/other-candidates.ts";
+import { remedyOf } from "../findings/remedies.ts";
+import { type Advise, type Attack, SchemaStops, Survivors } from "../findings/tallies.ts";
+import { attackWithBehaviours } from "../forgeries/forging.ts";
+import { repeatAsOthers } from "../forgeries/other-callers.ts";
+import { APPENDED } from "../forgeries/value-forgeries.ts";
+import { attackWithMistakes } from "../mistakes/mistakes.ts";
+import { attackWithMutants } from "../mutants/mutation.ts";
+import { sourcesOf, wordsOf } from "../mutants/sources.ts";
+import { Threads } from "../threads/threads.ts";
 
 export interface AttackOptions {
   /** The same seed gives the same requests. Default 1. */
@@ -53,16 +53,6 @@ export interface AttackOptions {
   readonly onProgress?: (line: string) => void;
   /** Gets each survivor once, as soon as it is known, together with related ones. */
   readonly onSurvivors?: (survivors: readonly Survivor[]) => void;
-}
-
-/** What the parts of an attack share. */
-export interface Attack extends Bench {
-  readonly cases: readonly HonestCase[];
-  readonly operations: readonly OperationReport[];
-  readonly survivors: Survivors;
-  readonly stoppedBySchema: SchemaStops;
-  readonly onProgress: (line: string) => void;
-  otherTrueRefusals: number;
 }
 
 const DEFAULT_CASES = 40;

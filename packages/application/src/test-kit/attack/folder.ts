@@ -5,12 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Platform } from "esbuild";
-import type { ContractDefinition } from "../../contract/define-contract.ts";
-import { platformPackages } from "../platform-packages.ts";
-import type { AttackOptions } from "./attack.ts";
-import { attack } from "./attack.ts";
-import type { AnyScenarios } from "./scenarios.ts";
-import type { AttackReport } from "./types.ts";
+import type { ContractDefinition } from "../../authoring/define-contract.ts";
+import type { AnyScenarios } from "../cases/scenarios.ts";
+import type { AttackReport } from "../cases/types.ts";
+import { platformPackages } from "../threads/platform-packages.ts";
+import { attack, type AttackOptions } from "./attack.ts";
 
 /** The scenarios are those of `scenarios.ts`, where the folder has one. Rejects when a file is missing or does not compile. */
 export async function attackFolder(folder: string, options: Omit<AttackOptions, "folder"> = {}): Promise<AttackReport> {

@@ -1,6 +1,6 @@
 /** The bank's acceptance tests, weakened by one typical omission per operation. */
-import type { AcceptanceView } from "../../acceptance/acceptance-view.ts";
-import { all, conserves, must, onlyChanges } from "../../acceptance/combinators.ts";
+import { all, conserves, must, onlyChanges } from "../../authoring/combinators.ts";
+import type { AcceptanceView } from "../../authoring/views.ts";
 
 interface Account {
   readonly checking: number;

@@ -1,5 +1,5 @@
 /** Converts the cell of a table to the value that a schema expects. What is ambiguous is an error. Pure. */
-import { alternativesOf, type JsonSchema, typesOf, EXPORT_MASK } from "@redoubt/application";
+import { alternativesOf, type JsonSchema, typesOf, EXPORT_MASK } from "@redoubt/application/internal";
 import {
   BOOLEAN_CELLS,
   NULL_CELL,

@@ -1,5 +1,5 @@
 /** Reads JSON Lines, and JSON arrays of objects. */
-import { typesOf } from "@redoubt/application";
+import { typesOf } from "@redoubt/application/internal";
 import { type Field, JSON_TOKENS, parseExactly, parseJson, refuseMask, timeSchemaOf } from "./cells.ts";
 import { elementsOf, needsSplitting } from "./json-elements.ts";
 import { exactNumber, RowProblem, shortestFloat } from "./notation.ts";

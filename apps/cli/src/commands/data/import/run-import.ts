@@ -4,7 +4,7 @@ import { createReadStream, mkdtempSync, readFileSync, rmSync, statSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { createClient } from "@redoubt/client";
 import { apiOf } from "../../../administration.ts";
 import { readSecret } from "../../../arguments/input-files.ts";

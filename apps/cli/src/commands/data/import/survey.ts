@@ -1,5 +1,5 @@
 /** A first pass over a CSV file, which finds what single cells leave open: each column's notation, and a last row of totals. Pure. */
-import { alternativesOf, typesOf } from "@redoubt/application";
+import { alternativesOf, typesOf } from "@redoubt/application/internal";
 import { unprotectCell } from "@redoubt/shared";
 import { allowsEmptyText, type Field, isFreeText } from "./cells.ts";
 import { type Cell, currencyOf, dateOrderOf, decimalOf, type Notation, numberOf, RowProblem } from "./notation.ts";

@@ -7,7 +7,7 @@ import {
   type JsonSchema,
   operationOf,
   publicUrlFields,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { CommandFailure } from "../../../failure.ts";
 import { cellReader, type Field } from "./cells.ts";
 import { RowProblem } from "./notation.ts";

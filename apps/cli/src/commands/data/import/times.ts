@@ -1,5 +1,5 @@
 /** Converts a date with a time of day to the form that a schema expects, without losing a digit. Pure. */
-import type { JsonSchema } from "@redoubt/application";
+import type { JsonSchema } from "@redoubt/application/internal";
 import { dateOf, type NotationOptions, RowProblem } from "./notation.ts";
 
 const TIME = /^(.{6,20}?),?[T ](\d?\d:\d\d)(?:(:\d\d)(\.\d+)?)? ?(Z|UTC|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d){0,2})?$/;

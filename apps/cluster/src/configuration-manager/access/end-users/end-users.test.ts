@@ -1,4 +1,4 @@
-import { compileContract, secret, uniqueName } from "@redoubt/application";
+import { compileContract, secret, uniqueName } from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { recordingPort } from "../../../../fixtures/recording-port.ts";

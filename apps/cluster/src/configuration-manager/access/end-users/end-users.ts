@@ -8,7 +8,7 @@ import {
   uniqueEntriesOf,
   userOf,
   valueAtPath,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import {
   isEndUser,
   isUserId,

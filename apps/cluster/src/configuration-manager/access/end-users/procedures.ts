@@ -1,5 +1,5 @@
 /** End users of the application. Their blocks are lifted through `hosts`. */
-import { userOf } from "@redoubt/application";
+import { userOf } from "@redoubt/application/internal";
 import { isUserId, userPrincipal } from "@redoubt/shared";
 import { z } from "zod";
 import { nameInput, reasonInput } from "../../api/inputs.ts";

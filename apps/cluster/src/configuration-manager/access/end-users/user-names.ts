@@ -7,7 +7,7 @@ import {
   uniqueEntriesOf,
   userOf,
   valueAtPath,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { isUserId, parseStored, trimOldest } from "@redoubt/shared";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { History } from "../../application/history/stream-types.ts";

@@ -6,7 +6,7 @@ import {
   storedEntry,
   type UniqueEntry,
   uniqueName,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 
 export interface UserType {
   readonly type: ObjectContract;

@@ -1,5 +1,5 @@
 /** Refuses a silence that could match no alert, because its author would believe that the alerts are off. */
-import { nearestName } from "@redoubt/application";
+import { nearestName } from "@redoubt/application/internal";
 import { COMPONENTS, isEndUser, isSystemPrincipal, parseIpAddress } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 

@@ -1,5 +1,5 @@
 /** Keeps the counts of conflicts and exceeded limits that the regulator reports, and opens the incidents of those that may be bugs. */
-import { type ContractJson, operationOf, POLICY_ACTIONS } from "@redoubt/application";
+import { type ContractJson, operationOf, POLICY_ACTIONS } from "@redoubt/application/internal";
 import { conflictIncident, type IncidentFact, policyIncident } from "@redoubt/protocol";
 import { CONFLICTS_COUNTED_MAX, type ConflictTotal, type PolicyReport, trimOldest } from "@redoubt/shared";
 import type { Incidents } from "../../incidents/records/incidents.ts";

@@ -1,7 +1,7 @@
 /** Versions of an application with one type, and its stored objects. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type ContractDefinition, type ContractJson, compileContract, StoredData } from "@redoubt/application";
+import { type ContractDefinition, type ContractJson, compileContract, StoredData } from "@redoubt/application/internal";
 import { z } from "zod";
 import type { ExportParts } from "./exports.ts";
 

@@ -7,7 +7,7 @@ import {
   maskerOf,
   type ObjectContract,
   typesOf,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import type { DecimalMark } from "@redoubt/shared";
 import { csvLines, EXPLICIT_NULL, spreadsheetLines } from "../../../adapters/csv-writer.ts";
 import { tryOr } from "../../../adapters/try-or.ts";

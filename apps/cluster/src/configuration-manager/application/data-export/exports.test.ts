@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { compileContract } from "@redoubt/application";
+import { compileContract } from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { type ContractJson, isReserved, type ObjectContract } from "@redoubt/application";
+import { type ContractJson, isReserved, type ObjectContract } from "@redoubt/application/internal";
 import type { DecimalMark } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { History, HistoryCursor, ValuePages } from "../history/stream-types.ts";

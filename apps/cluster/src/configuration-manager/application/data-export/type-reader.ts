@@ -1,5 +1,5 @@
 /** Reads the objects of one type for an export, and keeps reading ahead between its caller's requests. */
-import type { ObjectContract } from "@redoubt/application";
+import type { ObjectContract } from "@redoubt/application/internal";
 import type { ValuePage } from "../history/stream-types.ts";
 import { Upgrader } from "../versions/current-values.ts";
 import { withoutVerifiers } from "./export-rows.ts";

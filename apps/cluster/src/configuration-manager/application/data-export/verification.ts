@@ -7,7 +7,7 @@ import {
   type IndexDifference,
   type ObjectContract,
   partsOf,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { isAbsent, parseStored } from "@redoubt/shared";
 import type { HistoryCursor } from "../history/stream-types.ts";
 import { titleOf } from "../versions/bundle-store.ts";

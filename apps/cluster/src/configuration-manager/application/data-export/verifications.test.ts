@@ -1,4 +1,4 @@
-import { planIndexChange, storedTypes } from "@redoubt/application";
+import { planIndexChange, storedTypes } from "@redoubt/application/internal";
 import { pino } from "pino";
 import { expect, test } from "vitest";
 import { z } from "zod";

@@ -1,6 +1,6 @@
 /** The verified changes of the application's objects, for copies outside the cluster. Opening a feed is audited, not each page. */
 import { randomUUID } from "node:crypto";
-import { type ContractJson, isReserved, maskedFieldsOf, maskerOf } from "@redoubt/application";
+import { type ContractJson, isReserved, maskedFieldsOf, maskerOf } from "@redoubt/application/internal";
 import { parseStored, trimOldest } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { compareCursors } from "./cursor.ts";

@@ -1,5 +1,5 @@
 /** One run of a version's acceptance tests over the history. */
-import { isReserved } from "@redoubt/application";
+import { isReserved } from "@redoubt/application/internal";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
 import { failureIn } from "@redoubt/shared";
 import { parseCursor } from "./cursor.ts";

@@ -1,7 +1,7 @@
 /** Starts history checks, one at a time, and keeps the latest results in memory. The next manager repeats a running one. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type ContractJson, rangeIndexesOf } from "@redoubt/application";
+import { type ContractJson, rangeIndexesOf } from "@redoubt/application/internal";
 import type { RequestId } from "@redoubt/shared";
 import { z } from "zod";
 import { type Actor, AdministrationError } from "../../api/actor.ts";

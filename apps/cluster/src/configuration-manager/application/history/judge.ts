@@ -1,5 +1,5 @@
 /** Runs one version's acceptance tests on changes that another version may have made. */
-import { hasInvariants, hasPolicies, operationOf, withEffectsInOrder } from "@redoubt/application";
+import { hasInvariants, hasPolicies, operationOf, withEffectsInOrder } from "@redoubt/application/internal";
 import type { Verdict } from "@redoubt/shared";
 import type { LoadedApplication } from "../../../applications/load-application.ts";
 import { type AcceptanceWorker, createAcceptanceWorker } from "../../../workers/index.ts";

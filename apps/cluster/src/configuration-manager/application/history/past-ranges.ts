@@ -1,5 +1,11 @@
 /** Applies a version's `noOverlap` entries to the changes of versions that lacked them, and so kept no index of the ranges. */
-import { type ContractJson, enforces, type ObjectContract, RangeHistory, rangeIndexesOf } from "@redoubt/application";
+import {
+  type ContractJson,
+  enforces,
+  type ObjectContract,
+  RangeHistory,
+  rangeIndexesOf,
+} from "@redoubt/application/internal";
 import { AdministrationError } from "../../api/actor.ts";
 import type { Upgrader } from "../versions/current-values.ts";
 import type { HistoryChange, HistoryCursor, HistoryWrite, ValuePages } from "./stream-types.ts";

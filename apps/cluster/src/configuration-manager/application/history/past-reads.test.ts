@@ -5,7 +5,7 @@ import {
   planIndexChange,
   prepareAcceptance,
   storedTypes,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";

@@ -8,7 +8,7 @@ import {
   type PastName,
   pastNames,
   StoredData,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { tryOr } from "../../../adapters/try-or.ts";
 import { AdministrationError } from "../../api/actor.ts";
 import type { Judge, Judgement } from "./judge.ts";

@@ -1,4 +1,4 @@
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import type { ChangeDescription, RequestId } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import type { Actor } from "../../api/actor.ts";

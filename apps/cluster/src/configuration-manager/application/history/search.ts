@@ -1,5 +1,11 @@
 /** Finds changes, and shows a change or an object of the past. */
-import { type ContractJson, isReserved, maskedInputNames, operationOf, replaceSecrets } from "@redoubt/application";
+import {
+  type ContractJson,
+  isReserved,
+  maskedInputNames,
+  operationOf,
+  replaceSecrets,
+} from "@redoubt/application/internal";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
 import { hasSecretValue, parseStored, type RequestId, type Slot } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";

@@ -1,5 +1,5 @@
 /** What every role may see of a change. */
-import { isIndexObject } from "@redoubt/application";
+import { isIndexObject } from "@redoubt/application/internal";
 import type { HistoryChange } from "./stream-types.ts";
 import type { ChangeSummary } from "./types.ts";
 

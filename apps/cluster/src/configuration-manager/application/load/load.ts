@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import { setTimeout } from "node:timers/promises";
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import type { ManagerOpening } from "@redoubt/database";
 import { normaliseAddress } from "@redoubt/protocol";
 import {

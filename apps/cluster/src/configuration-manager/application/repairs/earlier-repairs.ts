@@ -3,7 +3,7 @@
  * plan therefore begins where that repair's selection began, and keeps what that one removed, redid and ran. If retention has
  * dropped that point, the plan continues from the state that the earlier one had computed.
  */
-import { isIndexObject } from "@redoubt/application";
+import { isIndexObject } from "@redoubt/application/internal";
 import { REPAIR_OPERATION } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import { compareCursors } from "../history/cursor.ts";

@@ -5,7 +5,7 @@
  *                   ▲                              │     │
  *                   └────── nothing is written ────┘     └──▶ rolling-back ──▶ cancelled, failed
  */
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import type { Logger } from "pino";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { isAllowed } from "../../api/permissions.ts";

@@ -1,5 +1,5 @@
 /** What administrators see of a plan. Pure. */
-import { CREDENTIAL, isAccountObject } from "@redoubt/application";
+import { CREDENTIAL, isAccountObject } from "@redoubt/application/internal";
 import { isAbsent } from "@redoubt/shared";
 import { affectedEffects } from "./planning/effect-ledger.ts";
 import { objectRepairs } from "./planning/parts.ts";

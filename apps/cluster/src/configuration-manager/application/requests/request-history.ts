@@ -3,7 +3,7 @@
  * the replicas' journals, and the manager's quarantine and incident records. Metadata only. Nothing is guessed: what no
  * source can supply is reported as unknown.
  */
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
 import { type RequestId, type RequestTraceSeen, stopText } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";

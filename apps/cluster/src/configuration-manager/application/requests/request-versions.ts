@@ -2,7 +2,7 @@
  * The versions that a request wrote. Verified versions come from the masters' decisions. Pending and aborted ones come
  * from the replicas, which are queried for the objects that the request may have written.
  */
-import { type ContractJson, evaluateAccess } from "@redoubt/application";
+import { type ContractJson, evaluateAccess } from "@redoubt/application/internal";
 import type { RequestId } from "@redoubt/shared";
 import type { StateLink, StoredRequestStep } from "../../links/state-link.ts";
 import type { RequestVersion } from "./types.ts";

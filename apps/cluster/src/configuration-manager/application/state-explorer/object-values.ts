@@ -1,5 +1,5 @@
 /** Object values for the state explorer. A replica may lie, so a value is shown only when t+1 replicas return the same bytes. */
-import { MASK, maskerOf } from "@redoubt/application";
+import { MASK, maskerOf } from "@redoubt/application/internal";
 import { weakQuorum } from "@redoubt/protocol";
 import { type Digest, hasSecretValue, parseStored } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";

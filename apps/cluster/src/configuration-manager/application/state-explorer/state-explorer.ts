@@ -1,5 +1,5 @@
 /** The state explorer: objects and their versions from a master's database, and what each replica stores. */
-import { type ContractJson, correlationOf } from "@redoubt/application";
+import { type ContractJson, correlationOf } from "@redoubt/application/internal";
 import { objectClusterOf, replicationDegree, weakQuorum } from "@redoubt/protocol";
 import { createHasher } from "../../../runtime/hasher.ts";
 import { AdministrationError } from "../../api/actor.ts";

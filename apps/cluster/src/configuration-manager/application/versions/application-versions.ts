@@ -9,7 +9,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { type ContractJson, hasWork, type StoredPart } from "@redoubt/application";
+import { type ContractJson, hasWork, type StoredPart } from "@redoubt/application/internal";
 import type { ManagerOpening } from "@redoubt/database";
 import type { LoadedApplication } from "../../../applications/load-application.ts";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";

@@ -1,6 +1,6 @@
 /** The requests and queries with which the manager carries out the steps of an index build. */
 import { randomUUID } from "node:crypto";
-import { BATCH_OBJECT } from "@redoubt/application";
+import { BATCH_OBJECT } from "@redoubt/application/internal";
 import type { IndexBuildStep, CallResult } from "@redoubt/protocol";
 import {
   type ChangedObjects,

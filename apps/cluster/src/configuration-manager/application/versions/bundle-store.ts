@@ -16,7 +16,7 @@ import {
   storedTypes,
   usesBuilds,
   withEarlierLogouts,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { type LoadedApplication, loadApplication } from "../../../applications/load-application.ts";
 import { deriveBundle } from "../../../applications/packed-bundle.ts";
 import { AdministrationError } from "../../api/actor.ts";

@@ -1,5 +1,5 @@
 /** Compares the counters of a `counts()` invariant with the stored rows, as one version reads them. */
-import { type ContractJson, countingObjects, type ObjectContract } from "@redoubt/application";
+import { type ContractJson, countingObjects, type ObjectContract } from "@redoubt/application/internal";
 import { DUPLICATES_LISTED_MAX } from "@redoubt/protocol";
 import type { Counter, Upgrader } from "./current-values.ts";
 

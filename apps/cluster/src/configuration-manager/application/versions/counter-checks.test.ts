@@ -8,7 +8,7 @@ import {
   requiredEdits,
   storedTypes,
   withCounters,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
 import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";

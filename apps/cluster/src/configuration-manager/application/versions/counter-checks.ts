@@ -2,7 +2,7 @@
  * Checks the counters of a version before it is activated: all of them in one snapshot, and during the pause before the switch
  * whatever the active version has changed since.
  */
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { AdministrationError } from "../../api/actor.ts";
 import type { Job } from "../../cluster/jobs/job.ts";
 import { working } from "../../membership/waits.ts";

@@ -9,7 +9,7 @@ import {
   projected,
   violatedBy,
   withoutUnknownFields,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { parseStored } from "@redoubt/shared";
 import { APPLICATION_ENVIRONMENT } from "../../../env.ts";
 import { nodePermissionFlags } from "../../../runtime/permission-flags.ts";

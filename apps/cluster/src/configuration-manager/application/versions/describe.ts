@@ -2,7 +2,7 @@
 import { existsSync, statSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { type ContractJson, type OperationContract, withoutSecondCheck } from "@redoubt/application";
+import { type ContractJson, type OperationContract, withoutSecondCheck } from "@redoubt/application/internal";
 import { BREAKER_PRINCIPALS } from "@redoubt/protocol";
 import type { ToConfigurationManager } from "@redoubt/shared";
 import { tryOr } from "../../../adapters/try-or.ts";

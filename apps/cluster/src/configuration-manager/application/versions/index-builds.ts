@@ -3,7 +3,7 @@
  * (ADR 0046). Its state is in the database, so the next manager continues where this one stopped.
  */
 import { join } from "node:path";
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import type { ManagerOpening } from "@redoubt/database";
 import {
   BUILD_START,

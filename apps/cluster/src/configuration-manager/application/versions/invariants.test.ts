@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ContractJson, ObjectContract } from "@redoubt/application";
+import type { ContractJson, ObjectContract } from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";
 import { Upgrader } from "./current-values.ts";

@@ -6,7 +6,7 @@ import type { RunningAction } from "../../cluster/jobs/long-actions.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { Registry } from "../../membership/registry.ts";
 import { working } from "../../membership/waits.ts";
-import { type ContractJson, hasInvariants } from "@redoubt/application";
+import { type ContractJson, hasInvariants } from "@redoubt/application/internal";
 
 export const POLL_MS = 50;
 const LOAD_LIMIT_MS = 30_000;

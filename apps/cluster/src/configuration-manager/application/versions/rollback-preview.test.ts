@@ -1,4 +1,9 @@
-import { type ContractJson, compileContract, type ObjectDefinition, withPredicates } from "@redoubt/application";
+import {
+  type ContractJson,
+  compileContract,
+  type ObjectDefinition,
+  withPredicates,
+} from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { planTakeover } from "./bundle-store.ts";

@@ -12,7 +12,7 @@ import {
   openingsOfAbandoned,
   rangeIndexesOf,
   requiredEdits,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { type Takeover, titleOf } from "./bundle-store.ts";
 import type { Misreadings } from "./stored-schemas.ts";
 import type { ApplicationCheck, RollbackOffer } from "./types.ts";

@@ -1,4 +1,4 @@
-import { hasWork, indexLayoutOf, planIndexChange, storedTypes } from "@redoubt/application";
+import { hasWork, indexLayoutOf, planIndexChange, storedTypes } from "@redoubt/application/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";

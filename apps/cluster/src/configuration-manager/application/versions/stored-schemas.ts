@@ -11,7 +11,7 @@ import {
   type ObjectContract,
   storedProblems,
   unknownFields,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { parseStored, RecentlyUsed } from "@redoubt/shared";
 import type { ApplicationCheck } from "./types.ts";
 import { type Side, type Trial, tryUpgrades } from "./upgrade-trials.ts";

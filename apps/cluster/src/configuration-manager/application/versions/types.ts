@@ -1,6 +1,6 @@
 /** API types for application versions: the active version, acceptance test strength and circuit breaker state. */
 
-import type { Consent, Unchecked } from "@redoubt/application";
+import type { Consent, Unchecked } from "@redoubt/application/internal";
 
 /** `loading`: its bundle is being distributed. `building`: it waits for its indexes. `retired`: neither current nor the rollback target. */
 export type ApplicationVersionState = "loading" | "building" | "current" | "previous" | "retired";

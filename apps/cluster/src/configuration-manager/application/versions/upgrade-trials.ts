@@ -2,7 +2,7 @@
  * Schemas do not show whether a balance is in euros or in cents. So two versions' upgrades are tried on samples: an object
  * should mean the same to a version whether or not the other one has stored it in between.
  */
-import { fieldNamesOf, jsonEqual, type ObjectContract, sampleObjects } from "@redoubt/application";
+import { fieldNamesOf, jsonEqual, type ObjectContract, sampleObjects } from "@redoubt/application/internal";
 import { Upgrader } from "./current-values.ts";
 
 export interface Side {

@@ -7,7 +7,7 @@ import {
   requiredEdits,
   type StoredFindings,
   type StoredPart,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { conflictSentence } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import { type BundleStore, planTakeover, type Takeover, takeoverNotes } from "./bundle-store.ts";

@@ -1,5 +1,5 @@
 /** Failures of the application that leave every server healthy. Pure. */
-import { type ContractProblem, problemLine } from "@redoubt/application";
+import { type ContractProblem, problemLine } from "@redoubt/application/internal";
 import { formatDuration, type OperationFigures, type RefusedWebhooks } from "@redoubt/shared";
 import type { IndexBuild } from "../../application/versions/types.ts";
 import type { Finding } from "../health/finding.ts";

@@ -1,6 +1,6 @@
 /** Connects the service monitor, the resource checks and the outside heartbeat to the rest of the manager. */
 import { existsSync } from "node:fs";
-import { requiredEdits } from "@redoubt/application";
+import { requiredEdits } from "@redoubt/application/internal";
 import { otherRevisionText, type ServerCondition, type ServerName } from "@redoubt/shared";
 import { tryOr } from "../../../adapters/try-or.ts";
 import { inStep } from "../../../runtime/in-step.ts";

@@ -2,7 +2,7 @@
 import { allowsDrills } from "../../../runtime/configuration/cluster-file.ts";
 import { spawn } from "node:child_process";
 import { join } from "node:path";
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { domainTolerance, FIRST_MACHINE, keepsState, serverNumber } from "@redoubt/protocol";
 import { type Confinement, DATA_FORMAT, type FeedEvent, PRODUCT_VERSION } from "@redoubt/shared";
 import { buildsInUse } from "../../../adapters/postgres/index.ts";

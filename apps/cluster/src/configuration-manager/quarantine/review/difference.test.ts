@@ -1,4 +1,4 @@
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import { splitMismatch, withMismatch } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { checkedFieldOf, differenceOf, shownMismatch } from "./difference.ts";

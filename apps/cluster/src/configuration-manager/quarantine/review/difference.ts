@@ -1,5 +1,5 @@
 /** What a failed check found: the field, its expected value and its actual value. Pure. */
-import { ACCOUNT_PART, type ContractJson, maskedNames, namesIn } from "@redoubt/application";
+import { ACCOUNT_PART, type ContractJson, maskedNames, namesIn } from "@redoubt/application/internal";
 import { hasSecretValue, type Mismatch, POLICY_CHECK } from "@redoubt/shared";
 import { MASK } from "./quarantine-payload.ts";
 import type { Difference } from "./replay-types.ts";

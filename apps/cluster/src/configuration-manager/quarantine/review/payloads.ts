@@ -1,5 +1,5 @@
 /** The payloads of quarantined requests: who else sent one, and which of its fields got it stopped. */
-import { type ContractJson, maskedInputNames, operationOf } from "@redoubt/application";
+import { type ContractJson, maskedInputNames, operationOf } from "@redoubt/application/internal";
 import type { QuarantineBrief } from "@redoubt/database";
 import { isDecided, quarantineStates, REVIEW_REQUESTS_MAX, type RequestId, undecidedStates } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";

@@ -1,5 +1,5 @@
 /** Builds the eight evidence blocks for a quarantine review from the request's record and its context. */
-import { type ContractJson, operationOf } from "@redoubt/application";
+import { type ContractJson, operationOf } from "@redoubt/application/internal";
 import type { ManagerStore, QuarantineBrief, QuarantineRow } from "@redoubt/database";
 import { quarantineReasonOf } from "@redoubt/protocol";
 import { findings, isDecided, type RequestHop, stopText } from "@redoubt/shared";

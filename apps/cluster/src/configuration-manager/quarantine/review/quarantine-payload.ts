@@ -2,7 +2,7 @@
  * The payload of a quarantined request for the inert viewer. Its size is bounded, and sensitive and confidential
  * fields are masked unless the caller gave a reason.
  */
-import { MASK } from "@redoubt/application";
+import { MASK } from "@redoubt/application/internal";
 import type { QuarantinePayload } from "./types.ts";
 
 const BYTES_MAX = 256 * 1024;

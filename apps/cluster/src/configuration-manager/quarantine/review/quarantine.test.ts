@@ -1,4 +1,4 @@
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import type { NewQuarantinedRequest } from "@redoubt/database";
 import type { RequestId, ReviewDecision, ReviewEffects } from "@redoubt/shared";
 import { afterAll, beforeAll, expect, test } from "vitest";

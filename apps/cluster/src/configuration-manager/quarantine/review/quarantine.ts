@@ -2,7 +2,7 @@
  * Reviews of quarantined requests. It is the regulator's log that keeps a request from running. The regulator previews
  * and applies each decision; the rows here are updated when its events arrive.
  */
-import { maskedInputNames, operationTitle, requestTitle } from "@redoubt/application";
+import { maskedInputNames, operationTitle, requestTitle } from "@redoubt/application/internal";
 import type { ManagerOpening, QuarantineBrief, QuarantineGrouping } from "@redoubt/database";
 import { isDecided, type QuarantineState, REVIEW_REQUESTS_MAX, type RequestId } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";

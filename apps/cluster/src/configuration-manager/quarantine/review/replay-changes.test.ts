@@ -1,4 +1,4 @@
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import type { DryRunResult } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { MASK } from "./quarantine-payload.ts";

@@ -9,7 +9,7 @@ import {
   maskedFieldsOf,
   maskedNames,
   operationOf,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { type DryRunResult, hasSecretValue, parseStored } from "@redoubt/shared";
 import { MASK, pointerTo } from "./quarantine-payload.ts";
 import type { FieldChange, ObjectChange, ReplayChanges } from "./replay-types.ts";

@@ -8,7 +8,7 @@ import {
   userOf,
   valueAtPath,
   withoutFingerprint,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import type { QuarantineBrief } from "@redoubt/database";
 import { isAllowedToCall, isEndUser, parseStored } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";

@@ -1,4 +1,4 @@
-import { compileContract, defineContract } from "@redoubt/application";
+import { compileContract, defineContract } from "@redoubt/application/internal";
 import { type BacktestedRequest, canonicalJson } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";

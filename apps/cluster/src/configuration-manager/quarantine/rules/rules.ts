@@ -3,7 +3,7 @@
  * and replicates them with it. Hits are counted by the regulator and added up here.
  */
 import { setTimeout } from "node:timers/promises";
-import type { ContractJson } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application/internal";
 import type { ManagerOpening, RuleRow } from "@redoubt/database";
 import { type ExpressionError, expressionErrorText, RuleMatcher, RuleScope } from "@redoubt/protocol";
 import { type RuleCounts, trimOldest } from "@redoubt/shared";

@@ -3,8 +3,8 @@
  * it and changed there. Exact signatures also have rows in the database. The switches are cluster settings, which are
  * sent with the regulator's configuration.
  */
-import { maskedNames } from "@redoubt/application";
-import type { ContractJson } from "@redoubt/application";
+import { maskedNames } from "@redoubt/application/internal";
+import type { ContractJson } from "@redoubt/application/internal";
 import type { ManagerOpening } from "@redoubt/database";
 import { matchesPattern } from "@redoubt/protocol";
 import {

@@ -1,4 +1,4 @@
-import { compareContracts, compileContract, type OperationRoute, type RouteCsv } from "@redoubt/application";
+import { compareContracts, compileContract, type OperationRoute, type RouteCsv } from "@redoubt/application/internal";
 import { problemResponse } from "@redoubt/protocol";
 import { expect, test } from "vitest";
 import { z } from "zod";

@@ -1,4 +1,4 @@
-import { compileContract, type RouteVerification } from "@redoubt/application";
+import { compileContract, type RouteVerification } from "@redoubt/application/internal";
 import { expect, it } from "vitest";
 import { z } from "zod";
 import { MessageStream } from "../../../adapters/http/message-stream.ts";

@@ -11,7 +11,7 @@ import {
   type OutboxOperation,
   type RouteVerification,
   receiptOf,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
 import { canonicalJson, LIMITS, OUTBOX_PRINCIPAL, type WebhookSecretsMessage } from "@redoubt/shared";
 import type { Answer } from "../../../adapters/http/http-problems.ts";

@@ -1,5 +1,5 @@
 /** A request that changes many objects is refused if a filter may have been lost on the way. */
-import { type AccessDefinition, compileContract } from "@redoubt/application";
+import { type AccessDefinition, compileContract } from "@redoubt/application/internal";
 import { expect, it } from "vitest";
 import { z } from "zod";
 import type { RequestFields } from "../../../adapters/http/request-fields.ts";

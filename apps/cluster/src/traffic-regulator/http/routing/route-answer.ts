@@ -2,7 +2,7 @@
  * Gives an answer of the core the form that the contract declares for its routes: the success status, refusal bodies and
  * `errors`. Everything it adds comes from the contract, never from an execution server. Pure.
  */
-import { type ErrorsContract, errorShape } from "@redoubt/application";
+import { type ErrorsContract, errorShape } from "@redoubt/application/internal";
 import { PROBLEM_TYPE_BASE, SHED_RESPONSE } from "@redoubt/protocol";
 import type { Answer } from "../../../adapters/http/http-problems.ts";
 import type { OwnRoute } from "../../../applications/routes/route-table.ts";

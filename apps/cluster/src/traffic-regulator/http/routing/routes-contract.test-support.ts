@@ -1,5 +1,11 @@
 /** A contract that uses every HTTP feature, for the tests of routes and of their OpenAPI document. */
-import { type ContractDefinition, type ContractJson, compileContract, publicUrl, secret } from "@redoubt/application";
+import {
+  type ContractDefinition,
+  type ContractJson,
+  compileContract,
+  publicUrl,
+  secret,
+} from "@redoubt/application/internal";
 import { z } from "zod";
 
 const common = { title: "Notes", output: z.array(z.string()), access: [] } as const;

@@ -1,4 +1,9 @@
-import { type ContractDefinition, inputProblems, type OperationContract, refusalProblem } from "@redoubt/application";
+import {
+  type ContractDefinition,
+  inputProblems,
+  type OperationContract,
+  refusalProblem,
+} from "@redoubt/application/internal";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
 import { afterEach, describe, expect, test } from "vitest";
 import { RouteTable } from "../../../applications/routes/route-table.ts";

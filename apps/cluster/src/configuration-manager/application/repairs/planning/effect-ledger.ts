@@ -1,5 +1,5 @@
 /** Compares the effects that the recorded history has emitted with those that the repaired history emits. */
-import { OUTBOX_TYPE, type OutboxEntry, PAYLOAD_TYPE, RESULT_TYPE } from "@redoubt/application";
+import { OUTBOX_TYPE, type OutboxEntry, PAYLOAD_TYPE, RESULT_TYPE } from "@redoubt/application/internal";
 import { computeRequestId, digestInput, digestText, keyedRequestId } from "@redoubt/protocol";
 import { canonicalJson, isAbsent, isoTime, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import { createHasher } from "../../../../runtime/hasher.ts";

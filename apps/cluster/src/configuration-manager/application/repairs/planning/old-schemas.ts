@@ -2,7 +2,7 @@
  * Index maintenance takes a written value as it is stored. Once an index has been built from upgraded values, an object that a
  * repair restores from before that upgrade must therefore be upgraded first, or it would leave the index.
  */
-import { type ObjectContract, objectContractOf } from "@redoubt/application";
+import { type ObjectContract, objectContractOf } from "@redoubt/application/internal";
 import { canonicalJson, composeStored, isAbsent, parseStored } from "@redoubt/shared";
 import type { Version } from "./reexecution.ts";
 import type { Bytes } from "./repaired-state.ts";

@@ -1,4 +1,4 @@
-import { compileContract, StoredData } from "@redoubt/application";
+import { compileContract, StoredData } from "@redoubt/application/internal";
 import { canonicalJson } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { z } from "zod";

@@ -9,7 +9,7 @@ import {
   type RepairInput,
   rangeIndexesOf,
   repairWriteOf,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { canonicalJson, LIMITS, parseStored, REPAIR_OPERATION } from "@redoubt/shared";
 import { AdministrationError } from "../../../api/actor.ts";
 import type { ObjectRepair } from "./effect-ledger.ts";

@@ -1,4 +1,4 @@
-import { type ObjectContract, StoredData } from "@redoubt/application";
+import { type ObjectContract, StoredData } from "@redoubt/application/internal";
 import { composeStored, parseStored, REHASH_OPERATION } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import type { HistoryChange } from "../../history/stream-types.ts";

@@ -11,7 +11,7 @@ import {
   operationOf,
   type RepairInput,
   passwordOf,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
 import {
   isAbsent,

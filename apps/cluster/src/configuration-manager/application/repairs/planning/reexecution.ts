@@ -2,7 +2,7 @@
  * Re-executes one past request on the repaired state, as a dry run. The execution server is not trusted: only a result that
  * the testers have passed counts, and a failure only once other servers have repeated it.
  */
-import { type ContractJson, isIndexObject, operationOf, type StoredData } from "@redoubt/application";
+import { type ContractJson, isIndexObject, operationOf, type StoredData } from "@redoubt/application/internal";
 import { type DryRunOutcome, isConflictReport, LIMITS, type ReplayRequestMessage } from "@redoubt/shared";
 import { AdministrationError } from "../../../api/actor.ts";
 import type { HistoryChange } from "../../history/stream-types.ts";

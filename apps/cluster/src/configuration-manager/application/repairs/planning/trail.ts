@@ -2,7 +2,7 @@
  * How a plan's overlay changed along history, without index objects. Once retention has dropped the requests that the plan
  * selected, it cannot be computed again, and a later plan takes the overlay at its own start from here.
  */
-import { isIndexObject } from "@redoubt/application";
+import { isIndexObject } from "@redoubt/application/internal";
 import { compareCursors, cursorOf } from "../../history/cursor.ts";
 import type { ChangeFacts, HistoryCursor } from "../../history/stream-types.ts";
 import type { Difference } from "./repaired-state.ts";

@@ -1,5 +1,5 @@
 /** A small application with plain accesses, a lookup, a count, a query, unique values, deletions and effects. */
-import { compileContract, defineContract, defineExecution, prepareAcceptance } from "@redoubt/application";
+import { compileContract, defineContract, defineExecution, prepareAcceptance } from "@redoubt/application/internal";
 import { z } from "zod";
 
 const key = z.string().max(20);

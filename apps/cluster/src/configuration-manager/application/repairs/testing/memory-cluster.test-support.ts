@@ -8,7 +8,7 @@ import {
   runOperation,
   StoredData,
   storedOutput,
-} from "@redoubt/application";
+} from "@redoubt/application/internal";
 import { composeReply, computeRequestId, digestInput, keyedRequestId } from "@redoubt/protocol";
 import {
   canonicalJson,

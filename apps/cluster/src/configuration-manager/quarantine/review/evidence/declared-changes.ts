@@ -1,5 +1,11 @@
 /** What a request may change, as far as its input, its sender and the contract show that. Pure. */
-import { type AccessTemplate, type ContractJson, evaluateAccess, isReserved, operationOf } from "@redoubt/application";
+import {
+  type AccessTemplate,
+  type ContractJson,
+  evaluateAccess,
+  isReserved,
+  operationOf,
+} from "@redoubt/application/internal";
 
 export interface DeclaredChanges {
   readonly objects: { readonly object: string; readonly mode: "read" | "written" }[];

@@ -1,0 +1,19 @@
+import type { Conflict } from "@redoubt/shared";
+
+/** A change that the application itself asks for, but that a rule of an object type forbids. */
+export class ConflictError extends Error {
+  /** Absent if application code made the error. */
+  conflict?: Conflict;
+}
+
+/** Its message is an `invariantReport`. */
+export class InvariantViolated extends ConflictError {}
+
+export const withConflict = (error: ConflictError, conflict: Conflict): ConflictError =>
+  Object.assign(error, { conflict });
+
+export const conflictIn = (error: unknown): Conflict | undefined =>
+  error instanceof ConflictError ? error.conflict : undefined;
+
+/** Unless the handler catches it, the request is refused as a duplicate. */
+export class ObjectExists extends ConflictError {}

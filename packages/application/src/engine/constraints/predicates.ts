@@ -1,0 +1,54 @@
+/** The predicates that acceptance.ts declares under `$invariants`. */
+import type { ContractProblem } from "../../model/contract/consent.ts";
+import type { ContractJson } from "../../model/contract/contract-json.ts";
+import type { Predicates } from "../../model/contract/invariant-contract.ts";
+import { isReserved } from "../../model/names/names.ts";
+import { sha256 } from "../../model/values/hashes.ts";
+import { copyOf } from "../../model/values/json-values.ts";
+import { ownValue } from "../indexes/index-entries.ts";
+
+export const PREDICATES_KEY = "$invariants";
+const NAME = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
+
+/** `routines` is the default export of acceptance.ts. */
+export const predicatesIn = (routines: unknown): Predicates | undefined =>
+  ownValue(routines, PREDICATES_KEY) as Predicates | undefined;
+
+export const predicatesOf = (predicates: Predicates | undefined, type: string): Predicates[string] | undefined =>
+  ownValue(predicates, type) as Predicates[string] | undefined;
+
+/** A predicate that throws does not hold. */
+export function holds(predicate: (value: unknown) => unknown, value: unknown): boolean {
+  try {
+    return predicate(copyOf(value)) === true;
+  } catch {
+    return false;
+  }
+}
+
+export function predicateProblems(contract: ContractJson, predicates: Predicates | undefined): ContractProblem[] {
+  const problems: ContractProblem[] = [];
+  for (const [type, named] of Object.entries(predicates ?? {})) {
+    const report = (message: string) => problems.push({ where: `object ${type}`, field: PREDICATES_KEY, message });
+    if (isReserved(type) || !Object.hasOwn(contract.objects, type)) report("the contract has no such object type");
+    if (typeof named !== "object") report('expected named functions, such as { "not-empty": (value) => … }');
+    else
+      for (const [name, predicate] of Object.entries(named ?? {})) {
+        if (!NAME.test(name)) report(`"${name}" must be letters, digits and dashes`);
+        if (typeof predicate !== "function") report(`"${name}" must be a function`);
+      }
+  }
+  return problems;
+}
+
+export const digestOf = (predicate: unknown): string => sha256(String(predicate)).slice(0, 16);
+
+/** The contract with a digest of each predicate, by which a deployment knows whether to check the stored objects. */
+export function withPredicates(contract: ContractJson, predicates: Predicates | undefined): ContractJson {
+  const objects = Object.entries(contract.objects).map(([type, object]) => {
+    const named = Object.entries(predicatesOf(predicates, type) ?? {});
+    const digests = named.map(([name, predicate]) => [name, digestOf(predicate)]);
+    return [type, named.length > 0 ? { ...object, predicates: Object.fromEntries(digests) } : object];
+  });
+  return { ...contract, objects: Object.fromEntries(objects) };
+}

@@ -1,0 +1,138 @@
+/** How a request's effects become objects of its change, and how a tester reads and checks them again. */
+import { canonicalJson, isNestedWithin, LIMITS } from "@redoubt/shared";
+import type { CheckFailure } from "../../authoring/define-acceptance.ts";
+import type { Effect } from "../../authoring/effect-types.ts";
+import type { ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
+import { EFFECT_LIMITS, type EffectContract } from "../../model/contract/effect-contract.ts";
+import { jsonBytes, OUTBOX_TYPE, PAYLOAD_TYPE } from "../../model/contract/outbox.ts";
+import { factsOfTicket } from "../../model/names/request-facts.ts";
+import { normalizedValue, valueProblem } from "../../model/schemas/contract-readers.ts";
+import { deserializeSchema, type ValueReader } from "../../model/schemas/deserialize-schema.ts";
+import { jsonEqual } from "../../model/values/json-values.ts";
+import { plainJson } from "../../model/values/plain-json.ts";
+import type { JudgedChange } from "../records/built-in.ts";
+import type { OutboxEntry } from "../records/outbox-schemas.ts";
+import type { RecordedWrite } from "../records/record.ts";
+import { effectLabel, type Facts, LABELS, placedEffects } from "../records/recorded-effects.ts";
+import type { StoredRecord } from "../records/stored-record.ts";
+
+interface Emitting {
+  readonly contract: ContractJson;
+  readonly operation: OperationContract;
+}
+
+type Write = { readonly object: string; readonly value: unknown };
+
+/**
+ * Each name has its own positions, so a retry after a restore gives an effect the same key even if it emits others besides.
+ * Calls come first, so that they also keep their keys in a version with another mail or webhook.
+ */
+function firstPosition({ contract, operation }: Emitting, name: string): number {
+  const rank = (each: string): string => `${contract.effects?.[each]?.call ? 0 : 1} ${each}`;
+  const before = Object.entries(operation.effects ?? {}).filter(([each]) => rank(each) < rank(name));
+  return before.reduce((sum, [, { max }]) => sum + max, 0);
+}
+
+export function objectsOfEffect(
+  { name, payload, at }: Effect,
+  position: number,
+  emittedBy: string,
+  facts: Facts,
+): Write[] {
+  const id = facts.id(effectLabel(position));
+  const progress = { state: "pending", due: at, attempts: 0, error: null, closedKeys: 0 } as const;
+  const entry: OutboxEntry = { id, name, emittedBy, emittedAt: facts.now, ...progress };
+  return [
+    { object: `${OUTBOX_TYPE}/${id}`, value: entry },
+    { object: `${PAYLOAD_TYPE}/${id}`, value: { payload } },
+  ];
+}
+
+const readers = new WeakMap<EffectContract, ValueReader>();
+
+function readerOf({ effects = {} }: ContractJson, name: string): ValueReader | undefined {
+  const effect = Object.hasOwn(effects, name) ? effects[name] : undefined;
+  if (effect && !readers.has(effect)) readers.set(effect, deserializeSchema(effect.rules));
+  return effect && readers.get(effect);
+}
+
+/** A payload as it is stored. */
+export const normalizedPayload = (contract: ContractJson, name: string, given: unknown): unknown =>
+  normalizedValue(readerOf(contract, name), plainJson(given, `the payload of "${name}"`));
+
+/** What is wrong with one more effect after the earlier ones. */
+function problemOf({ contract, operation }: Emitting, effect: Effect, earlier: readonly Effect[]): string | undefined {
+  const { name, payload, at } = effect;
+  const { effects = {} } = operation;
+  const max = Object.hasOwn(effects, name) ? effects[name]?.max : undefined;
+  if (max === undefined) return `${operation.name} does not declare the effect "${name}"`;
+  if (earlier.filter((each) => each.name === name).length >= max)
+    return `${operation.name} may emit "${name}" at most ${max === 1 ? "once" : `${max} times`}`;
+  if (!Number.isInteger(at) || at < 0 || at > EFFECT_LIMITS.atMax)
+    return `at of "${name}" must be whole milliseconds since 1970`;
+  if (!isNestedWithin(canonicalJson(payload), EFFECT_LIMITS.payloadDepthMax))
+    return `the payload of "${name}" is nested more than ${EFFECT_LIMITS.payloadDepthMax} levels deep`;
+  const wrong = valueProblem(readerOf(contract, name), payload);
+  return wrong && `the payload of "${name}": ${wrong}`;
+}
+
+/** Returns the writes for one more effect, or throws an error addressed to the handler's author. */
+export type Emit = (name: string, payload: unknown, options?: { readonly at?: number }) => readonly Write[];
+
+export function emitterOf(request: Emitting, facts: Facts): Emit {
+  const emitted: Effect[] = [];
+  return (name, given, { at = facts.now } = {}) => {
+    const payload = normalizedPayload(request.contract, name, given);
+    const effect = { name, payload, at };
+    const problem = problemOf(request, effect, emitted);
+    if (problem !== undefined) throw new TypeError(problem);
+    const position = firstPosition(request, name) + emitted.filter((each) => each.name === name).length;
+    emitted.push(effect);
+    return objectsOfEffect(effect, position, request.operation.name, facts);
+  };
+}
+
+const isOfOutbox = ({ object }: Pick<RecordedWrite, "object">): boolean =>
+  object.startsWith(`${OUTBOX_TYPE}/`) || object.startsWith(`${PAYLOAD_TYPE}/`);
+
+/**
+ * A past change with its effects at the positions 0, 1, 2 and so on, in the order of emission. Bundles of 0.2.0 find effects
+ * only there, and a version that allows fewer effects has no access to later positions. Tests do not see an effect's key.
+ */
+export function withEffectsInOrder(record: StoredRecord): StoredRecord {
+  const created = record.writes.filter(({ object, before }) => before === null && object.startsWith(`${OUTBOX_TYPE}/`));
+  if (created.length === 0) return record;
+  const { id } = factsOfTicket(record);
+  const keys = created.map(({ object }) => object.slice(OUTBOX_TYPE.length + 1));
+  const own = keys.filter((key) => LABELS.some((label) => id(label) === key));
+  const reads = new Map(record.reads.map((read) => [read.object, read]));
+  const writes = record.writes.map((write) => {
+    const [type, key = ""] = write.object.split("/");
+    if (!isOfOutbox(write) || !own.includes(key)) return write;
+    const wanted = id(effectLabel(own.indexOf(key)));
+    if (wanted === key) return write;
+    reads.set(write.object, { object: write.object, bytes: null });
+    const after = type === OUTBOX_TYPE ? write.after.replace(key, wanted) : write.after;
+    return { ...write, object: `${type}/${wanted}`, after };
+  });
+  return { ...record, reads: [...reads.values()], writes };
+}
+
+/** What a change writes to the outbox is exactly what `view.effects` shows, and the contract allows all of it. */
+export function checkEffects({ contract, operation, record, view }: JudgedChange): CheckFailure | undefined {
+  if (!operation.effects) return undefined;
+  const check = "effects";
+  const effects: readonly Effect[] = view.effects;
+  const written = new Map(record.writes.filter(isOfOutbox).map(({ object, after }) => [object, after]));
+  if (written.size !== 2 * effects.length) return { check, detail: "the change has an incomplete or hidden effect" };
+  for (const [index, { effect, position }] of placedEffects(record.writes, view.id).entries()) {
+    const problem = problemOf({ contract, operation }, effect, effects.slice(0, index));
+    if (problem !== undefined) return { check, detail: problem };
+    if (jsonBytes({ payload: effect.payload }) > LIMITS.effectBytesMax)
+      return { check, detail: `the payload of "${effect.name}" is too large` };
+    for (const { object, value } of objectsOfEffect(effect, position, operation.name, view))
+      if (!jsonEqual(written.get(object), value))
+        return { check, detail: `${object} does not have the state of a new effect` };
+  }
+  return undefined;
+}

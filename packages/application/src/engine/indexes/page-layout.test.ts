@@ -1,0 +1,110 @@
+import { expect, test } from "vitest";
+import { z } from "zod";
+import { compileContract } from "../../compiler/definition/compile-contract.ts";
+import type { OperationContract } from "../../model/contract/contract-json.ts";
+import { factsOfTicket } from "../../model/names/request-facts.ts";
+import { sha256 } from "../../model/values/hashes.ts";
+import { checkScope } from "../acceptance/check-scope.ts";
+import { deriveIndexWrites } from "../constraints/index-writes.ts";
+import { resolveScope } from "../scope/scope.ts";
+import { BY_COUNT, COMPACT, type PageLayout } from "./page-layout.ts";
+
+const compiled = compileContract({
+  name: "rows",
+  title: "Rows",
+  version: 1,
+  objects: { row: { key: "{id}", schema: z.object({ name: z.string() }), indexes: { all: { order: ["name"] } } } },
+  operations: {
+    put: {
+      title: "Put",
+      input: z.object({ id: z.int() }),
+      output: z.null(),
+      access: [{ object: "row/{id}", mode: "upsert" }],
+    },
+    list: {
+      title: "List",
+      readOnly: true,
+      input: z.object({ offset: z.int() }),
+      output: z.null(),
+      access: [{ query: "row", limit: 500, offset: "{offset}", as: "page" }],
+    },
+  },
+});
+if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
+const contract = compiled.value;
+const operation = (name: string) => contract.operations[name] as OperationContract;
+const ticket = { principal: "tester", now: 0, seed: "" };
+
+const scattered = (id: number): string => sha256(String(id)) + "x".repeat(60);
+const ascending = (id: number): string => String(id).padStart(124, "0");
+
+class Table {
+  readonly objects = new Map<string, unknown>();
+  readonly read = (object: string): unknown => this.objects.get(object) ?? null;
+
+  /** Returns the record that a tester would get. */
+  write(id: number, name: string | null, layout: PageLayout) {
+    const own = { object: `row/${id}`, before: this.read(`row/${id}`), after: name === null ? null : { name } };
+    const derived = deriveIndexWrites(contract, [own], this.read, layout);
+    if (derived.kind === "failed") throw new Error(derived.detail);
+    const reads = [own.object, ...derived.reads].map((object) => ({ object, value: this.read(object) }));
+    const pages = derived.writes.map(({ object, value }) => ({ object, before: this.read(object), after: value }));
+    const writes = [own, ...pages];
+    for (const { object, after } of writes) this.objects.set(object, after);
+    const reply = { status: 200, body: null };
+    return { ...ticket, operation: "put", applicationVersion: "", input: { id }, reads, writes, reply };
+  }
+
+  list(offset: number) {
+    const request = { contract, operation: operation("list"), input: { offset } };
+    const scope = resolveScope(request, factsOfTicket(ticket), this.read);
+    if (scope.kind === "failed") throw new Error(scope.detail);
+    return { rows: [...scope.access.keys()], pages: scope.reads.length - scope.access.size };
+  }
+}
+
+test.each([scattered, ascending])(
+  "compact pages cost fewer bytes, and the deepest offset stays in reach (%#)",
+  (nameOf) => {
+    const filled = (layout: PageLayout, rows: number) => {
+      const table = new Table();
+      let bytes = 0;
+      for (let id = 0; id < rows; id++) {
+        const { writes } = table.write(id, nameOf(id), layout);
+        if (id < 1_000) bytes += JSON.stringify(writes.map(({ after }) => after)).length;
+      }
+      return { bytes, table };
+    };
+    const compact = filled(COMPACT, 10_500);
+    expect(compact.bytes / filled(BY_COUNT, 1_000).bytes).toBeLessThan(0.7);
+    const { rows, pages } = compact.table.list(10_000);
+    expect(rows).toHaveLength(500);
+    expect(pages).toBeLessThan(1_250);
+  },
+);
+
+test("a tree stays in order while versions with either layout write it", () => {
+  const table = new Table();
+  const names = new Map<string, string>();
+  for (let step = 0; step < 4_000; step++) {
+    const id = (step * 7_919) % 499;
+    const name = step % 1_000 < 600 ? scattered(step) : null;
+    table.write(id, name, step % 700 < 350 ? COMPACT : BY_COUNT);
+    if (name === null) names.delete(`row/${id}`);
+    else names.set(`row/${id}`, name);
+    if (step % 100 > 0) continue;
+    const sorted = [...names].sort(([, left], [, right]) => (left < right ? -1 : 1));
+    expect(table.list(0).rows).toEqual(sorted.map(([object]) => object));
+  }
+});
+
+test("a tester accepts the pages of an older execution server, and no others", () => {
+  const failuresWith = (layout: PageLayout): number => {
+    const table = new Table();
+    const records = Array.from({ length: 100 }, (_, id) => table.write(id, scattered(id), layout));
+    const request = { contract, operation: operation("put") };
+    return records.filter((record) => "check" in checkScope({ ...request, input: record.input }, record)).length;
+  };
+  expect([COMPACT, BY_COUNT].map(failuresWith)).toEqual([0, 0]);
+  expect(failuresWith({ ...COMPACT, cutOf: () => 6 })).toBeGreaterThan(0);
+});

@@ -1,0 +1,84 @@
+/** Applies the leak check to those parts of a change that its execution server chose. */
+import type { CheckFailure } from "../../authoring/define-acceptance.ts";
+import { type ContractJson, objectContractOf, operationOf } from "../../model/contract/contract-json.ts";
+import { PAYLOAD_TYPE } from "../../model/contract/outbox.ts";
+import { isReserved, typeOfObject } from "../../model/names/names.ts";
+import { splitAccountPart } from "../accounts/account-part.ts";
+import type { AcceptanceRecord } from "../records/record.ts";
+import { checkConfidentiality, type FindConfidential, namedObjects } from "./confidentiality.ts";
+
+/** Shorter constants could spell out a secret. */
+const WORD_LENGTH_MIN = 3;
+/** Any number of objects can hold the same text. */
+const OWNERS_EXAMINED_MAX = 100;
+
+/**
+ * @param record has passed its acceptance test
+ * @param determined the objects whose new values that test dictated
+ */
+export function findLeak(
+  contract: ContractJson,
+  record: AcceptanceRecord,
+  find: FindConfidential,
+  determined: readonly string[] = [],
+): CheckFailure | undefined {
+  const operation = operationOf(contract, record.operation);
+  const fixed = new Set(determined);
+  // Built-in checks dictate all of Redoubt's own objects, except the payloads of the application's effects.
+  const isChosen = (object: string): boolean =>
+    !fixed.has(object) && (!isReserved(object) || (typeOfObject(object) === PAYLOAD_TYPE && !!operation?.effects));
+  const writes = record.writes.filter(({ object }) => isChosen(object));
+  const hasReply = isReplyChosen(contract, record);
+  if (!hasReply && writes.length === 0) return undefined;
+  const { body } = operation?.account ? splitAccountPart(record.reply.body) : record.reply;
+  const chosen = { writes, reply: hasReply ? body : null, constants: constantsOf(contract) };
+  const findSearched: FindConfidential = (text, isLeak) =>
+    find(text, (hit) => hasSearchedOwner(contract, hit.owners) && isLeak(hit));
+  return checkConfidentiality(namedObjects(contract, record), record, findSearched, chosen);
+}
+
+/** Trusted code computes a derived reply, and a refusal has the contract's text. */
+export const isReplyChosen = (contract: ContractJson, { operation, reply }: AcceptanceRecord): boolean =>
+  reply.status === 200 && !isReserved(operation) && !operationOf(contract, operation)?.derived;
+
+/** Servers index what any deployed version declared confidential. A version that makes a field sensitive ends the search. */
+export function isSearchedFor(contract: ContractJson, object: string, field: string): boolean {
+  const type = objectContractOf(contract, object);
+  return !type?.sensitive?.includes(field) || type.confidential.some((each) => each.field === field);
+}
+
+function hasSearchedOwner(contract: ContractJson, owners: Iterable<[object: string, field: string]>): boolean {
+  let examined = 0;
+  for (const [object, field] of owners) {
+    if (isSearchedFor(contract, object, field)) return true;
+    if (++examined === OWNERS_EXAMINED_MAX) break;
+  }
+  return false;
+}
+
+const constants = new WeakMap<ContractJson, ReadonlySet<string>>();
+
+/** The field names and the constants of all schemas, except the values that a confidential field lists. */
+function constantsOf(contract: ContractJson): ReadonlySet<string> {
+  const known = constants.get(contract);
+  if (known) return known;
+  const [types, operations] = [Object.values(contract.objects), Object.values(contract.operations)];
+  const words = new Set(
+    wordsIn([types.map(({ schema }) => schema), operations.map(({ output }) => output), contract.effects]),
+  );
+  for (const { schema, confidential } of types)
+    for (const { field } of confidential)
+      for (const word of wordsIn(Object(schema.properties)[field])) words.delete(word);
+  constants.set(contract, words);
+  return words;
+}
+
+function wordsIn(schemas: unknown): string[] {
+  if (typeof schemas !== "object" || schemas === null) return [];
+  const schema = schemas as Readonly<Record<string, unknown>>;
+  const own = [Object.keys(schema.properties ?? {}), schema.enum, schema.const, schema.default].flat();
+  return [
+    ...own.filter((word): word is string => typeof word === "string" && word.length >= WORD_LENGTH_MIN),
+    ...Object.values(schema).flatMap(wordsIn),
+  ];
+}

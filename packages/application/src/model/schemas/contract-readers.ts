@@ -1,0 +1,97 @@
+/**
+ * Parsers for a contract's inputs, replies and objects. Each schema's parser is created on first use and cached with
+ * the contract.
+ */
+import { inCanonicalOrder } from "@redoubt/shared";
+import { fromJSONSchema } from "zod";
+import { type ContractJson, type JsonSchema, operationOf } from "../contract/contract-json.ts";
+import type { SerializedSchema } from "../contract/serialized-schema.ts";
+import { jsonEqual } from "../values/json-values.ts";
+import { deserializeSchema, type ValueReader } from "./deserialize-schema.ts";
+import { expectedOf, problemSentence, problemsOf } from "./expected.ts";
+
+export interface ContractReaders {
+  /** Undefined for an operation that is not in the contract, and in bundles without rules. */
+  input(operation: string): ValueReader | undefined;
+  output(operation: string): ValueReader | undefined;
+  object(type: string): ValueReader | undefined;
+}
+
+const known = new WeakMap<ContractJson, ContractReaders>();
+
+export function readersOf(contract: ContractJson): ContractReaders {
+  let readers = known.get(contract);
+  if (!readers) {
+    readers = makeReaders(contract);
+    known.set(contract, readers);
+  }
+  return readers;
+}
+
+/** Unknown names are not cached, because any client can invent them. */
+function keptByName(make: (name: string) => ValueReader | undefined): (name: string) => ValueReader | undefined {
+  const made = new Map<string, ValueReader>();
+  return (name) => {
+    const kept = made.get(name);
+    if (kept) return kept;
+    const reader = make(name);
+    if (reader) made.set(name, reader);
+    return reader;
+  };
+}
+
+const makeReaders = (contract: ContractJson): ContractReaders => ({
+  input: keptByName((name) => {
+    const rules = operationOf(contract, name)?.rules;
+    return rules && deserializeSchema(rules.input);
+  }),
+  output: keptByName((name) => {
+    const operation = operationOf(contract, name);
+    return operation && readerOf(operation.rules?.output, operation.output);
+  }),
+  object: keptByName((type) => {
+    const object = Object.hasOwn(contract.objects, type) ? contract.objects[type] : undefined;
+    return object && readerOf(object.rules, object.schema);
+  }),
+});
+
+/** Older bundles have no rules, only the JSON Schema. */
+function readerOf(rules: SerializedSchema | undefined, schema: JsonSchema): ValueReader {
+  if (rules) return deserializeSchema(rules);
+  const parsed = fromJSONSchema(schema);
+  return {
+    alters: false,
+    read(value) {
+      const result = parsed.safeParse(value, { error: expectedOf });
+      return result.success ? { ok: true, value } : { ok: false, problems: problemsOf(result.error.issues, value) };
+    },
+  };
+}
+
+/**
+ * Parses an input by the contract, applying defaults and dropping stripped fields. Everything that inspects an input
+ * uses this; hashing, storage and comparison use the string as sent.
+ */
+export function normalizedInput(contract: ContractJson, operation: string, input: unknown): unknown {
+  const reader = readersOf(contract).input(operation);
+  if (!reader?.alters) return input;
+  const read = reader.read(input);
+  // Use canonical key order, like every other value.
+  return read.ok ? inCanonicalOrder(read.value) : input;
+}
+
+/** Parses a value that an operation produced. An invalid one is left for the acceptance test to reject. */
+export function normalizedValue(reader: ValueReader | undefined, value: unknown): unknown {
+  if (!reader?.alters) return value;
+  const read = reader.read(value);
+  return read.ok ? read.value : value;
+}
+
+/** Validates a value that is to be stored or sent: parsing it with its schema must leave it unchanged. */
+export function valueProblem(reader: ValueReader | undefined, value: unknown): string | undefined {
+  const read = reader?.read(value);
+  if (!read) return "the contract has no schema for it";
+  if (!read.ok) return problemSentence(read.problems);
+  if (!reader?.alters || jsonEqual(read.value, value)) return undefined;
+  return "it is not in the form that its schema produces: a default is missing, or it has a field or string that the schema would change";
+}
