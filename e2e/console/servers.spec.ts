@@ -33,7 +33,7 @@ test("@long a server is found by name, stopped and started, and a stop that woul
   await openLive(page, "/servers/state-replica-1");
   await act(page, "Stop", "state-replica-1");
   const dialog = page.getByRole("dialog");
-  await expect(dialog.getByRole("alert")).toContainText("would stop serving requests");
+  await expect(dialog.getByRole("alert")).toContainText("state-replica-2 was stopped");
   await expect(dialog.getByLabel("Force")).not.toBeChecked();
   await expectAccessible(page, "a refused stop");
   await dialog.getByRole("button", { name: "Cancel" }).click();

@@ -97,7 +97,7 @@ export async function callUntilAnswered(
   caller: Caller,
   operation: string,
   input: unknown,
-  options: { idempotencyKey?: string; deadlineMs?: number; signal?: AbortSignal } = {},
+  options: { idempotencyKey?: string; deadlineMs?: number; signal?: AbortSignal; onRetry?(cause: string): void } = {},
 ): Promise<Reply & { attempts: number }> {
   const { idempotencyKey = randomUUID(), deadlineMs = 30_000, signal } = options;
   const deadline = performance.now() + deadlineMs;
@@ -114,6 +114,7 @@ export async function callUntilAnswered(
     if (performance.now() > deadline) {
       throw new Error(`${operation} ${JSON.stringify(input)}: no answer after ${attempts} attempts, last: ${last}`);
     }
+    options.onRetry?.(last);
     await pause(Math.min(500, 20 * attempts));
   }
 }

@@ -20,6 +20,8 @@ export class Load {
   unanswered: string[] = [];
   /** Answers that no honest client of this bank should get. */
   harmed: string[] = [];
+  /** When and why a request had to be sent again. */
+  refusals: string[] = [];
   answered = 0;
   repeated = 0;
   /** When the last answer to a write came, and the longest time without one since `startGap`. */
@@ -87,6 +89,7 @@ export class Load {
       const reply = await callUntilAnswered(this.caller, operation, input, {
         idempotencyKey: randomUUID(),
         deadlineMs: ANSWER_LIMIT_MS,
+        onRetry: (cause) => this.refusals.push(`${new Date().toISOString()} ${cause}`),
       });
       this.answered++;
       if (reply.attempts > 1) this.repeated++;

@@ -37,6 +37,8 @@ export interface AcceptanceTesting {
   readonly confidential: ConfidentialTexts;
   /** Versions whose routines are loaded. */
   readonly versions: () => readonly string[];
+  /** A thread is still loading its version. */
+  readonly isStarting: () => boolean;
   /** Tests started by this process. */
   readonly started: () => number;
   /** What policies have found in requests that passed, since the last call. */
@@ -87,6 +89,7 @@ export function createAcceptanceTesting(
     void setImmediate(() => onTested({ kind: "tested", test, verdict }));
   let started = 0;
   return {
+    isStarting: () => [...workers.values()].some(({ isStarting }) => isStarting),
     started: () => started,
     test(effect) {
       started += 1;

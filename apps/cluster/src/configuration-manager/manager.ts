@@ -58,6 +58,7 @@ import { LeaseHolders } from "./links/lease-holders.ts";
 import { RegulatorLink } from "./links/regulator-link.ts";
 import { StateLink } from "./links/state-link.ts";
 import { CertificateIssuer, readMembershipKey } from "./membership/certificates.ts";
+import { DisruptionGate } from "./membership/disruption-gate.ts";
 import { HealthGate } from "./membership/health-gate.ts";
 import { parseServerHealth } from "./membership/health-schema.ts";
 import { Membership } from "./membership/membership.ts";
@@ -110,6 +111,7 @@ export class Manager {
   readonly regulator: RegulatorLink;
   readonly state: StateLink;
   readonly holders: LeaseHolders;
+  readonly gate: DisruptionGate;
   readonly admission: MemberAdmission;
   readonly rejuvenation: Rejuvenation;
   readonly rotation: Rotation;
@@ -154,7 +156,7 @@ export class Manager {
   readonly certificates: CertificateIssuer;
   readonly control: ProcessControl;
   readonly contract: ReturnType<typeof loadApplication>["contract"];
-  readonly #gate = new HealthGate();
+  readonly #reportRate = new HealthGate();
   readonly links: ServerProcessHandlers = {
     onMessage: (from, message) => takeServerMessage(this, from, message),
     onControl: (from, message) => this.#onControl(from, message),
@@ -196,9 +198,12 @@ export class Manager {
       onPlaced: (placement) => this.registry.expect(placement),
     });
     const { membership, registry, feed, incidents, jobs } = this;
+    const gate = new DisruptionGate({ cluster, memory, membership, registry, degrees: () => this.degrees });
+    this.gate = gate;
     this.joining = new Joining(this, memory);
     this.pods = podsOf(this);
-    const common = { cluster, database, memory, membership, registry, feed, incidents, log, jobs, pods: this.pods };
+    const { pods } = this;
+    const common = { cluster, database, memory, membership, registry, gate, feed, incidents, log, jobs, pods };
     this.history = new HealthHistory({ self: environment.server, database, registry, log });
     this.regulator = new RegulatorLink({ cluster, server, memory, membership, registry });
     const { regulator, certificates } = this;
@@ -206,8 +211,7 @@ export class Manager {
     this.state = new StateLink(server, membership, registry);
     this.holders = new LeaseHolders(this.state, () => registry.of("state-replica").some(({ unready }) => unready));
     this.traffic = new TrafficView(feed, database);
-    const temporaryMasters = (): readonly ServerName[] => this.degrees.surge.serversOf("state-master");
-    this.admission = new MemberAdmission({ ...common, server, regulator, state: this.state, temporaryMasters });
+    this.admission = new MemberAdmission({ ...common, server, regulator, state: this.state });
     this.moves = new Moves(this);
     this.degrees = new Degrees({ ...common, admission: this.admission });
     const { degrees } = this;
@@ -240,7 +244,6 @@ export class Manager {
     this.isolation = new Isolation({
       ...common,
       archives: new ArchiveIndex({ folder: layout.isolated, nodes: this.nodes, registry, agents: this.agents }),
-      degrees,
       discard: (...order) => this.control.discard(...order),
     });
     this.convictions = new Convictions(this);
@@ -378,7 +381,7 @@ export class Manager {
 
   #onControl(from: { readonly component: Component; readonly server: ServerName }, message: ControlMessage): void {
     if (from.component === "node-agent") takeAgentMessage(this, from.server, message);
-    else if (message.kind === "serverHealth" && this.#gate.mayPass(from.server, performance.now())) {
+    else if (message.kind === "serverHealth" && this.#reportRate.mayPass(from.server, performance.now())) {
       const health = parseServerHealth(message, from.server);
       if (health) {
         this.registry.takeHealth(health);

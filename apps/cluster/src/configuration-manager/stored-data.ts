@@ -18,7 +18,7 @@ import type { BaseParts } from "./links/base-parts.ts";
 import type { JobRunner } from "./cluster/jobs/runner.ts";
 import type { MemberAdmission } from "./replication/degrees/member-admission.ts";
 import { lacksHistory } from "./membership/views.ts";
-import { holdsHistory } from "./replication/masters/complete-databases.ts";
+import { holdsHistory } from "./membership/history-holders.ts";
 import type { Agents } from "./cluster/nodes/agents.ts";
 import type { ApplicationVersions } from "./application/versions/application-versions.ts";
 import type { Degrees } from "./replication/degrees/degrees.ts";

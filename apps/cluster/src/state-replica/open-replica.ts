@@ -212,6 +212,7 @@ export async function openReplica(basis: ComponentBasis, send: (effect: SendEffe
     counters: {
       steps: driver.steps,
       appliedThrough: core.appliedThrough,
+      isRejoining: Number(core.awaitsEpoch || testing.isStarting()),
       tests: testing.started(),
       objects: core.memory.objects,
       storeBytes: storeBytes(store.directory),

@@ -48,6 +48,8 @@ export interface AcceptanceWorker {
   test(id: string, stored: StoredRecord, findLeak?: FindLeak): void;
   /** Computes the reply of a derived read. `done` is never called within this call. */
   derive(read: StoredRead, done: (outcome: DerivedOutcome) => void): void;
+  /** Its thread is loading the application, and tests wait for that. */
+  readonly isStarting: boolean;
   /** Terminates the thread. Nothing is reported afterwards. */
   close(): Promise<void>;
 }
@@ -99,6 +101,10 @@ class AcceptanceThread implements AcceptanceWorker {
     this.#options = options;
     this.#timeLimitMs = options.timeLimitMs ?? TIME_LIMIT_MS;
     this.#start();
+  }
+
+  get isStarting(): boolean {
+    return this.#thread !== undefined && !this.#ready;
   }
 
   test(id: string, stored: StoredRecord, findLeak?: FindLeak): void {

@@ -110,7 +110,10 @@ export function planDegreeChange(question: DegreeQuestion): DegreePlanning {
       : { ok: false, sentence: `Only ${serversOf(lowest)} would be up at some step; the quorum is ${quorum}.` };
   const blockers = atRisk(question, from, names);
   if (blockers.length === 0 && !availability.ok)
-    blockers.push({ sentence: availability.sentence, remedy: "Start the servers that are down first." });
+    blockers.push({
+      sentence: availability.sentence,
+      remedy: `Start or replace ${question.down?.join(", ") || "the servers that are down"} first.`,
+    });
   const spread = spreadOf(component, { nodes, placement: placed.value });
   const domains = { ok: spread.toleratedByDesign > 0, sentence: describeSpread(component, spread) };
   return { ...base, steps, availability, domains, blockers, missingSlots: 0 };

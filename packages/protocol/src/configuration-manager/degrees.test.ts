@@ -191,6 +191,6 @@ describe.each(["state-replica", "state-master"] as const)("a single %s", (compon
   });
 
   test("cannot grow while it is down", () => {
-    expect(plan(3, 0).blockers).toMatchObject([{ remedy: "Start the servers that are down first." }]);
+    expect(plan(3, 0).blockers).toMatchObject([{ remedy: "Start or replace the servers that are down first." }]);
   });
 });

@@ -2,8 +2,8 @@
  * Plans moves of servers between nodes, to empty a node or to spread the groups over failure domains. Pure.
  *
  * A server keeps its name when it moves, but not its files: it is stopped, started on the other node, and copies its state
- * from the rest of its group. Servers move one at a time. `moveObstacle` decides whether a move is safe, both for the preview
- * and immediately before each move.
+ * from the rest of its group. Servers move one at a time. A plan is refused if one of its moves is unsafe as things are. The
+ * manager's gate decides again immediately before each move.
  */
 import type { ServerName } from "@redoubt/shared";
 import { type Blocker, keepsState, noSuitableNode } from "./degree-plan.ts";
@@ -80,10 +80,8 @@ const moved = (placement: readonly Placement[], { server, to }: Move): Placement
   placement.map((each) => (each.server === server ? { ...each, node: to } : each));
 
 /** Why this server cannot be moved now; undefined if it can. */
-export function moveObstacle(
-  { server, component }: Pick<Move, "server" | "component">,
-  { placement, ready, mayLoseLogs }: Omit<MoveSituation, "nodes">,
-): Blocker | undefined {
+export function moveObstacle(move: Pick<Move, "server" | "component">, situation: Omit<MoveSituation, "nodes">): Blocker | undefined {
+  const [{ server, component }, { placement, ready }] = [move, situation];
   const others = without(placement, server).filter((each) => each.component === component);
   const missing = others.map((each) => each.server).filter((name) => !ready.includes(name));
   const left = others.length - missing.length;
@@ -111,7 +109,16 @@ export function moveObstacle(
     const sentence = `${server} is the only ${component} that is ready, so nothing could take over while it moves.`;
     return { sentence, remedy: others.length === 0 ? add(2) : bringBack };
   }
-  if (component !== "traffic-regulator" || mayLoseLogs) return undefined;
+  return logsObstacle(move, situation);
+}
+
+/** A regulator starts without its files, so another one must have its logs. */
+export function logsObstacle(
+  { server, component }: Pick<Move, "server" | "component">,
+  { placement, ready, mayLoseLogs }: Omit<MoveSituation, "nodes">,
+): Blocker | undefined {
+  const hasCopy = without(placement, server).some((each) => each.component === component && ready.includes(each.server));
+  if (component !== "traffic-regulator" || mayLoseLogs || hasCopy) return undefined;
   return {
     sentence: `No running regulator has a copy of the request logs, blocks and signatures of ${server}.`,
     remedy: "Bring a regulator back first, or accept their loss with --force.",

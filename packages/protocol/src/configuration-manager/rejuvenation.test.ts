@@ -30,15 +30,17 @@ interface Options {
   readonly periodHours?: number;
   readonly leeway?: Record<string, Leeway>;
   readonly without?: ServerComponent;
+  readonly needed?: ServerComponent;
 }
 
-const next = ({ asked = [], periodHours = 24, leeway, without }: Options) =>
+const next = ({ asked = [], periodHours = 24, leeway, without, needed }: Options) =>
   nextRenewal({
     servers: servers.filter(({ component }) => component !== without),
     asked: new Set(asked),
     periodMs: periodHours * HOUR_MS,
     wall: WALL,
     leewayOf: (component) => ({ ...USUAL, ...leeway })[component] as Leeway,
+    isSpare: (server) => !server.startsWith(`${needed}`),
   });
 
 describe("the next process to be replaced", () => {
@@ -46,8 +48,13 @@ describe("the next process to be replaced", () => {
     expect(next({})).toEqual({ kind: "standIn", component: "state-replica" });
     const there: Leeway = { now: 2, byDesign: 2, standIns: "there" };
     expect(next({ leeway: { "state-replica": there } })).toEqual({ kind: "renew", server: "state-replica-2" });
-    const away = { ...there, now: 0 };
-    expect(next({ leeway: { "state-replica": away } })).toMatchObject({ server: "configuration-manager-1" });
+    const needed = "state-replica";
+    expect(next({ leeway: { [needed]: there }, needed })).toMatchObject({ server: "configuration-manager-1" });
+  });
+
+  it("gets none while a server of its group is down, because the group would not finish growing", () => {
+    const short: Leeway = { now: 1, byDesign: 2, standIns: "possible" };
+    expect(next({ leeway: { "state-replica": short } })).toEqual({ kind: "renew", server: "state-replica-2" });
   });
 
   it("is one that an administrator requested, whatever its age, with the manager last", () => {
@@ -64,7 +71,7 @@ describe("the next process to be replaced", () => {
     const managers = [of("configuration-manager", 1, 50), of("configuration-manager", 2, 40)];
     const asked = new Set(managers.map(({ server }) => server));
     const leewayOf = (): Leeway => ({ now: 1, byDesign: 1, standIns: "possible" });
-    const question = { servers: managers, asked, periodMs: 0, wall: WALL, leewayOf };
+    const question = { servers: managers, asked, periodMs: 0, wall: WALL, leewayOf, isSpare: () => true };
     expect(nextRenewal({ ...question, self: "configuration-manager-1" })).toMatchObject({
       server: "configuration-manager-2",
     });
@@ -83,11 +90,10 @@ describe("the next process to be replaced", () => {
     const standIns = { because: "2 more slots are needed than the nodes have free." };
     const full = { "state-replica": { now: 1, byDesign: 1, standIns } };
     expect(next({ leeway: full })).toEqual({ kind: "renew", server: "state-replica-2" });
-    const short = { "state-replica": { now: 0, byDesign: 1, standIns } };
-    expect(next({ leeway: short, without: "configuration-manager" })).toEqual({
+    expect(next({ leeway: full, needed: "state-replica", without: "configuration-manager" })).toEqual({
       kind: "postpone",
       server: "state-replica-2",
-      because: "no further state-replica may be down at the moment",
+      because: "its group cannot spare it",
     });
   });
 
@@ -96,7 +102,7 @@ describe("the next process to be replaced", () => {
     const options = { leeway, periodHours: 10, without: "configuration-manager" } as const;
     const regulator = [of("traffic-regulator", 1, 20)];
     const question = { servers: regulator, periodMs: HOUR_MS, wall: WALL, leewayOf: () => leeway["traffic-regulator"] };
-    expect(nextRenewal({ ...question, asked: new Set() })).toEqual({
+    expect(nextRenewal({ ...question, asked: new Set(), isSpare: () => true })).toEqual({
       kind: "postpone",
       server: "traffic-regulator-1",
       because: "no temporary server can replace it: there is no free slot",

@@ -35,6 +35,8 @@ export interface RenewalQuestion {
   readonly periodMs: number;
   readonly wall: number;
   readonly leewayOf: (component: ServerComponent) => Leeway;
+  /** Whether its group can do without it during a restart. */
+  readonly isSpare: (server: ServerName) => boolean;
 }
 
 export type RenewalStep =
@@ -47,7 +49,8 @@ export type RenewalStep =
 /** Managers go last, and the one that runs the rejuvenation after the others, so that there is only one takeover. */
 const LAST: ServerComponent = "configuration-manager";
 
-export function nextRenewal({ servers, asked, self, periodMs, wall, leewayOf }: RenewalQuestion): RenewalStep {
+export function nextRenewal(question: RenewalQuestion): RenewalStep {
+  const { servers, asked, self, periodMs, wall, leewayOf, isSpare } = question;
   const components = [...new Set(servers.map(({ component }) => component))];
   const leeways = new Map(components.map((component) => [component, leewayOf(component)]));
   const isSpared = (component: ServerComponent): boolean => leeways.get(component)?.standIns === "there";
@@ -69,7 +72,9 @@ export function nextRenewal({ servers, asked, self, periodMs, wall, leewayOf }: 
   if (idle !== undefined) return { kind: "standDown", component: idle };
   let postponed: RenewalStep = { kind: "nothing" };
   for (const { server, component } of due) {
-    const step = stepFor(server, component, asked.has(server), leeways.get(component));
+    const step: RenewalStep = isSpare(server)
+      ? stepFor(server, component, asked.has(server), leeways.get(component))
+      : { kind: "postpone", server, because: "its group cannot spare it" };
     if (step.kind !== "postpone") return step;
     if (postponed.kind === "nothing") postponed = step;
   }
@@ -86,12 +91,8 @@ function stepFor(
   leeway: Leeway | undefined,
 ): RenewalStep {
   const { now, byDesign, standIns } = leeway ?? { now: 0, byDesign: 0, standIns: "possible" };
-  if (now > 1 || (now > 0 && standIns === "there")) return { kind: "renew", server };
-  const because = `no further ${component} may be down at the moment`;
-  // A server that is already down must come back first.
-  if (now < Math.min(1, byDesign) || standIns === "there") return { kind: "postpone", server, because };
-  // Requests do not need a manager.
-  if (component === LAST) return { kind: "renew", server };
+  // Requests do not need a manager, and a group with a server down would not finish growing.
+  if (now > 1 || standIns === "there" || component === LAST || now < byDesign) return { kind: "renew", server };
   if (standIns === "possible") return { kind: "standIn", component };
   if (byDesign > 0 || isAsked) return { kind: "renew", server };
   return { kind: "postpone", server, because: `no temporary server can replace it: ${standIns.because}` };

@@ -78,6 +78,8 @@ export interface StateReplica extends CheckpointedCore<StateReplicaInput, StateR
   readonly missingHistory: MissingHistory | undefined;
   /** History waits for the admission, unless a corrupt snapshot prevents that. */
   readonly mayGather: boolean;
+  /** It has restarted, and takes part again from the next epoch on. */
+  readonly awaitsEpoch: boolean;
   /** The newest mark after the snapshot, and the first record after it. */
   readonly newestMark: { readonly slot: Slot; readonly through: RecordNumber } | undefined;
   /** For tests: versions in the chain in ascending order as far back as they are in memory, then undecided ones. */
@@ -143,6 +145,9 @@ export function createStateReplica(
     },
     get mayGather() {
       return replica.store.clusters.isMember() || replica.horizon.isDamaged;
+    },
+    get awaitsEpoch() {
+      return replica.store.clusters.awaitsEpoch();
     },
     get newestMark() {
       const [slot, mark] = [...replica.horizon.marks].at(-1) ?? [];

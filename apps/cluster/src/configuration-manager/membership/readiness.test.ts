@@ -3,10 +3,7 @@ import type { ServerHealthMessage } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { Degrees, type DegreesParts } from "../replication/degrees/degrees.ts";
-import { awaitSpare, toleratedWith } from "../replication/degrees/spare.ts";
-import { type ReadinessParts, readyProcessOf } from "../cluster/kubernetes/pod-readiness.ts";
 import { toMastersStatus } from "../replication/masters/masters.ts";
-import { readyServers } from "../replication/placement/move-readiness.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Registry } from "./registry.ts";
 import { TestJobs } from "../testing/test-jobs.test-support.ts";
@@ -144,27 +141,16 @@ test("a replica counts only while the masters have it as a member", () => {
   expect(unready()).toEqual([]);
 });
 
-test("only the master that is not ready can be spared", async () => {
+test("a master that is not ready uses up a fault", () => {
   run(1, () => ({ "state-master-2": { counters: { databaseUp: 0 } } }));
-  const master = (number: number) => ({ server: `state-master-${number}`, component: "state-master" }) as const;
-  const parts = { registry, degrees };
-  expect([toleratedWith(parts, master(1)), toleratedWith(parts, master(2))]).toEqual([0, 1]);
-  expect(await awaitSpare(parts, master(1), 0)).toBe(" state-master-2 is not ready: its database is not open yet.");
   expect(toMastersStatus(registry.of("state-master"), [])).toMatchObject({ live: 3, faultsToleratedNow: 0 });
 });
 
 test.each([
-  [{}, true],
-  [{ databaseAnswers: 0 }, false],
-  [{ decidedThrough: 1_500 }, false],
-])("moves and Kubernetes rely on a restarted master with %j: %s", async (counters, isReliedOn) => {
-  const server = "state-master-2";
-  run(1, () => ({ [server]: { incarnation: "2.a", counters } }));
-  const view = { ...registry.server(server), report: { incarnation: "2.a" } };
-  const parts = {
-    memory: { value: { placement: [{ server, component: "state-master", node: "node-1", incarnation: "2" }] } },
-    registry: { servers: [view], server: () => view, node: () => ({ state: "up" }) },
-  } as unknown as ReadinessParts & Parameters<typeof readyServers>[0];
-  expect(readyServers(parts, undefined)).toEqual(isReliedOn ? [server] : []);
-  expect(await readyProcessOf(parts, "node-1")).toBe(isReliedOn ? "2.a" : undefined);
+  [{}, 0],
+  [{ databaseAnswers: 0 }, 1],
+  [{ decidedThrough: 1_500 }, 1],
+])("a restarted master with %j makes %i unready", (counters, count) => {
+  run(1, () => ({ "state-master-2": { incarnation: "2.a", counters } }));
+  expect(unready()).toHaveLength(count);
 });

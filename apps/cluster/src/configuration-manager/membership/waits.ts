@@ -24,7 +24,7 @@ export const working = (detail: string): Wait => ({ state: "working", detail });
 export const queued = (detail: string): Wait => ({ state: "queued", detail });
 
 /** The text has no durations, because each change of it is an event. */
-function faultOf({ registry, membership }: WaitParts, server: ServerName): string | undefined {
+export function faultOf({ registry, membership }: WaitParts, server: ServerName): string | undefined {
   const view = registry.server(server);
   if (!view) return undefined;
   const { ended, endedBy } = membership.find(server) ?? {};

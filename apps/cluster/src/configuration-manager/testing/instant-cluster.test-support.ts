@@ -7,6 +7,7 @@ import { processIncarnation } from "../../runtime/incarnation.ts";
 import { NodeRecords } from "../cluster/nodes/node-records.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import { CertificateIssuer } from "../membership/certificates.ts";
+import { DisruptionGate } from "../membership/disruption-gate.ts";
 import { Membership } from "../membership/membership.ts";
 import type { NodeView, ServerView } from "../membership/views.ts";
 import type { MemoryFile } from "../storage/memory.ts";
@@ -26,6 +27,8 @@ const cluster = {
   degrees: wanted,
   settings: {},
 } as unknown as ClusterFile;
+
+const STANDBYS = Object.fromEntries([1, 2, 3].map((number) => [`lag.traffic-regulator-${number}`, 0]));
 
 const signingKey = (await generateEvidenceKeyPair()).privateKeyPem;
 const ignore = (): void => undefined;
@@ -66,7 +69,9 @@ export class InstantCluster {
       live: (component: string): number => registry.of(component).filter(registry.isSound).length,
       isSound: ({ state }: ServerView) => state === "up",
     };
+    const degrees = () => ({ changeTo: () => undefined, surge: { serversOf: () => [] } });
     return {
+      gate: new DisruptionGate({ cluster, memory, membership, registry, degrees }),
       server,
       cluster,
       memory,
@@ -83,7 +88,7 @@ export class InstantCluster {
         configure: ignore,
       },
       state: { placement: async () => this.#groups },
-      admission: { release: ignore, endRelease: ignore, waitsFor: async () => undefined, historyObstacle: ignore },
+      admission: { release: ignore, endRelease: ignore, waitsFor: async () => undefined },
       feed: { record: async () => [] },
       incidents: {
         report: async ({ title }: { title: string }) => void this.incidents.push(title),
@@ -125,15 +130,15 @@ export class InstantCluster {
     const placed = this.membership.find(server);
     if (!placed) return undefined;
     const incarnation = processIncarnation(placed.incarnation, 1, this.restarts.get(server) ?? 0);
-    const isUp = !placed.ended && !this.down.has(placed.node) && !this.unready.has(server);
+    const isUp = !placed.ended && this.#node(placed.node)?.state === "up" && !this.unready.has(server);
     return {
       ...placed,
       state: isUp ? "up" : "down",
       report: { incarnation, rebuilt: placed.rebuild, pid: placed.ended ? null : 1, state: "running" },
       health: {
         incarnation,
-        role: server === this.primary ? "primary" : "backup",
-        counters: { votes: 1, rebuilding: Number(this.filling.has(server)) },
+        role: server === this.primary || placed.component === "state-master" ? "primary" : "backup",
+        counters: { ...STANDBYS, rebuilding: Number(this.filling.has(server)) },
       },
     } as unknown as ServerView;
   }

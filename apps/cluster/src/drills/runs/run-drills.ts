@@ -59,8 +59,8 @@ async function runFaults(
   const lastSurrounded = drills.findLast(({ name }) => FAULTS[name]?.some((scene) => scene.isSurrounded));
   for (const drill of drills) {
     if (drill.kind !== "crash" && drill.kind !== "fault" && drill.kind !== "client") continue;
-    await awaitInSync(stage.channel);
-    const result = await runOne(stage, drill);
+    const isInSync = await awaitInSync(stage.channel);
+    const result = isInSync ? await runOne(stage, drill) : notCarriedOut(drill, "some configured servers are down");
     onResult(drill === lastSurrounded ? await afterRestoring(stage, result) : result);
   }
 }

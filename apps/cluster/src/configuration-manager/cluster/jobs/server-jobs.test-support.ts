@@ -109,7 +109,7 @@ export const rejuvenation = (): Boot =>
 
 export const settingsRollout = (): Boot =>
   onCluster(async (parts, world) => {
-    const rollout = new Rollout({ ...parts, degrees: tolerant } as never);
+    const rollout = new Rollout(parts);
     rollout.jobs.open();
     return {
       start() {

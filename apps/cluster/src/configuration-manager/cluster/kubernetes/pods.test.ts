@@ -153,14 +153,12 @@ describe("admission", () => {
   });
 });
 
-test("a replica is ready only when the masters count its current process as a member", async () => {
-  const ready = (members: string[], heard: string) => {
-    const [report, health] = [{ incarnation: "b" }, { incarnation: heard, role: "member" }];
-    const view = { server: "state-replica-1", component: "state-replica", node: "p", state: "up", report, health };
-    const state = { placement: async () => [{ epoch: 2, members, joining: [] }] };
-    return readyProcessOf({ registry: { servers: [view] }, state } as unknown as ReadinessParts, "p");
+test("a pod is ready once its server does its share of the work, and a master's once it has the history too", async () => {
+  const ready = (cause: string | undefined, rebuilding: number) => {
+    const view = { node: "p", report: { incarnation: "b" }, health: { counters: { rebuilding } } };
+    const parts = { registry: { servers: [view] }, gate: { causeOf: () => cause } };
+    return readyProcessOf(parts as unknown as ReadinessParts, "p");
   };
-  expect(await ready(["state-replica-1"], "b")).toBe("b");
-  expect(await ready(["state-replica-1"], "a")).toBeUndefined();
-  expect(await ready(["state-replica-2"], "b")).toBeUndefined();
+  const outcomes = [await ready(undefined, 0), await ready("is starting", 0), await ready(undefined, 1)];
+  expect(outcomes).toEqual(["b", undefined, undefined]);
 });

@@ -20,6 +20,7 @@ function clusterWith(...old: string[]) {
   const node = (name: string) => nodes.find((each) => each.name === name);
   const set = (name: string, fields: object) => Object.assign(find(name) ?? node(name) ?? {}, fields);
   const [replaced, problems, needed] = [[] as string[], new Map<string, string>(), new Map<string, string>()];
+  const causes = new Map<string, string>();
   const jobs = new TestJobs(undefined, { now: () => now, monotonicMs: () => now });
   const rejuvenation = new Rejuvenation({
     jobs,
@@ -29,7 +30,10 @@ function clusterWith(...old: string[]) {
     registry: { servers, server: find, nodes, node, of: () => [] },
     membership: { find, replace: (name: string) => replaced.push(name) && set(name, { report: reportOf(now) }) },
     degrees: { statusOf: () => ({ faultsToleratedNow: 2, faultsToleratedByDesign: 2 }), surge: { has: () => false } },
-    admission: { waitsFor: async () => undefined, historyObstacle: (name: string) => needed.get(name) },
+    gate: {
+      causeOf: (name: string) => causes.get(name),
+      obstacleTo: ([name = ""]: string[]) => needed.has(name) ? { state: "blocked", detail: needed.get(name) } : undefined,
+    },
     memory: { value: {}, changed: () => undefined },
   } as unknown as RejuvenationParts);
   rejuvenation.jobs.open();
@@ -37,7 +41,7 @@ function clusterWith(...old: string[]) {
     for (const end = now + 1_000 * seconds; now < end; now += 1_000) await jobs.step();
     return replaced;
   };
-  return { rejuvenation, jobs, problems, needed, set, after, last: () => jobs.of().at(-1)?.stored };
+  return { rejuvenation, jobs, problems, needed, causes, set, after, last: () => jobs.of().at(-1)?.stored };
 }
 
 test("scheduled rejuvenation leaves a blocked server running, goes on with the others, and resumes after a repair", async () => {
@@ -51,13 +55,30 @@ test("scheduled rejuvenation leaves a blocked server running, goes on with the o
   expect([await after(15), rejuvenation.blocked]).toEqual([[REPLICA, REGULATOR], []]);
 });
 
-test("a server whose history is needed keeps its process, and the round says why", async () => {
+test.each([
+  ["beforehand", 0],
+  ["just after it was chosen", 1],
+])("a server that is found to be needed %s keeps its process, and the round says why", async (_when, seconds) => {
   const { rejuvenation, jobs, needed, after } = clusterWith();
-  needed.set(REPLICA, "another one is still filling its database");
   await rejuvenation.ask([REPLICA], ada);
-  expect([await after(5), jobs.actions[0]?.wait.detail]).toEqual([[], needed.get(REPLICA)]);
+  await after(seconds);
+  needed.set(REPLICA, "another one is down");
+  const wait = { state: "blocked", detail: `${REPLICA}: another one is down` };
+  expect([await after(5), jobs.actions[0]?.wait, rejuvenation.isRenewing(REPLICA)]).toEqual([[], wait, false]);
   needed.clear();
   expect(await after(5)).toEqual([REPLICA]);
+});
+
+test("a restart holds up other jobs until its own server is back, whatever fails meanwhile", async () => {
+  const { rejuvenation, jobs, needed, causes, after, last } = clusterWith();
+  causes.set(REPLICA, "is rejoining its group");
+  await rejuvenation.ask([REPLICA], ada);
+  await after(5);
+  expect([last()?.detail, jobs.active("rejuvenation").length]).toEqual([expect.stringMatching(/is rejoining/), 1]);
+  needed.set(REPLICA, "another one is down");
+  causes.clear();
+  await after(1);
+  expect(last()?.state).toBe("done");
 });
 
 test("agents are replaced one at a time, each after the previous one is back", async () => {

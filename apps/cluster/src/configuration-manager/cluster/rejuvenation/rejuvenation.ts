@@ -9,8 +9,9 @@ import { z } from "zod";
 import { startedAtOf } from "../../../runtime/incarnation.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
+import type { DisruptionGate } from "../../membership/disruption-gate.ts";
 import type { NodeView } from "../../membership/views.ts";
-import { blockedBy, groupWait, queued, type Wait, working } from "../../membership/waits.ts";
+import { blockedBy, queued, type Wait, working } from "../../membership/waits.ts";
 import type { Degrees } from "../../replication/degrees/degrees.ts";
 import type { MemberAdmission } from "../../replication/degrees/member-admission.ts";
 import { cancelled, done, failed, type Job, type Status } from "../jobs/job.ts";
@@ -34,12 +35,13 @@ export interface RejuvenationParts extends BaseParts<"server" | "cluster" | "mem
   readonly memory: MemoryPart<"rejuvenation">;
   readonly jobs: JobRunner;
   readonly degrees: Pick<Degrees, "statusOf" | "surge">;
-  readonly admission: Pick<MemberAdmission, "release" | "endRelease" | "waitsFor" | "historyObstacle">;
+  readonly admission: Pick<MemberAdmission, "release" | "endRelease">;
+  readonly gate: Pick<DisruptionGate, "obstacleTo" | "causeOf">;
   readonly restartProblem: RestartCheck;
 }
 
 const roundSchema = z.object({
-  /** The servers and agents that are requested and have not begun, each with whether it may get surge servers. */
+  /** The servers and agents that are requested and not yet stopped, each with whether it may get surge servers. */
   asked: z.record(z.string(), z.boolean()),
   /** The process that is being replaced. */
   current: z.object({ name: z.string(), process: z.string(), orderedAt: z.number().optional() }).optional(),
@@ -200,7 +202,7 @@ export class Rejuvenation {
     const { data } = job;
     const present = [...this.#servers().map(({ server }) => server), ...this.#parts.registry.nodes.map((n) => n.name)];
     for (const name of Object.keys(data.asked)) if (!present.includes(name)) delete data.asked[name];
-    const left = Object.keys(data.asked).length + (data.current ? 1 : 0);
+    const left = new Set([...Object.keys(data.asked), ...(data.current ? [data.current.name] : [])]).size;
     job.progress = { done: data.replaced, total: data.replaced + left };
     const following = data.current && (await this.#follow(job, data.current));
     if (following) return following;
@@ -250,27 +252,28 @@ export class Rejuvenation {
   }
 
   async #nextServer(): Promise<Wait | undefined> {
-    const { server: own, registry, jobs } = this.#parts;
+    const { server: own, jobs } = this.#parts;
     // A blocked server keeps its process, and does not hold up the others.
     const servers = this.#servers().filter(({ server }) => this.#guard.problemOf(server) === undefined);
     const leewayOf = (component: ServerComponent): Leeway => this.#leewayOf(component);
     const [self, asked] = [own.environment.server, new Set(Object.keys(this.#round.asked))];
-    const step = nextRenewal({ self, servers, asked, periodMs: this.#periodMs, wall: jobs.clock.now(), leewayOf });
+    const isSpare = (server: ServerName): boolean => this.#obstacleTo(server) === undefined;
+    const wall = jobs.clock.now();
+    const step = nextRenewal({ self, servers, asked, periodMs: this.#periodMs, wall, leewayOf, isSpare });
     if (step.kind === "nothing") return undefined;
-    if (step.kind === "renew") {
-      const obstacle = this.#parts.admission.historyObstacle(step.server);
-      return obstacle === undefined ? this.#begin(step.server) : groupWait(this.#parts, "state-master", obstacle);
-    }
+    if (step.kind === "renew") return this.#begin(step.server);
     if (step.kind !== "postpone") return this.#change(step.kind, step.component);
-    const { server, because } = step;
-    const component = registry.server(server)?.component;
-    const wait = component ? groupWait(this.#parts, component, because) : working(because);
-    return { ...wait, detail: `${server}: ${because}${wait.state === "blocked" ? `; ${wait.detail}` : ""}` };
+    return this.#obstacleTo(step.server) ?? working(`${step.server}: ${step.because}`);
+  }
+
+  #obstacleTo(server: ServerName): Wait | undefined {
+    const wait = this.#parts.gate.obstacleTo([server], "restart");
+    return wait && { ...wait, detail: `${server}: ${wait.detail}` };
   }
 
   #leewayOf(component: ServerComponent): Leeway {
     const { degrees, registry } = this.#parts;
-    const { faultsToleratedNow: now, faultsToleratedByDesign: byDesign } = degrees.statusOf(component);
+    const { now, byDesign } = this.#toleratedBy(component);
     const isAlone = registry.of(component).some(({ server }) => this.#round.asked[server] === false);
     const refused = this.#refused.get(component);
     const because = isAlone
@@ -299,9 +302,6 @@ export class Rejuvenation {
     const view = this.#parts.registry.server(name);
     if (!view?.report) return working(`the agent of ${view?.node} has not reported yet`);
     const { component, node, report } = view;
-    // A server that is not yet a member makes the group weaker than it looks.
-    const waitsFor = await this.#parts.admission.waitsFor(component);
-    if (waitsFor !== undefined) return groupWait(this.#parts, component, waitsFor);
     if ((await this.#guard.check({ name, component, node }, 0)) !== undefined) return undefined;
     return this.jobs.obstacle() ?? this.#choose(name, report.incarnation);
   }
@@ -310,17 +310,16 @@ export class Rejuvenation {
   async #choose(name: string, process: string): Promise<Wait> {
     const job = this.#job();
     job.data.current ??= { name, process };
-    delete job.data.asked[job.data.current.name];
     await job.save();
     return working(`waiting for the new process of ${name}`);
   }
 
   /** Undefined once the new process counts. */
   async #follow(job: Job<Round>, renewal: Renewal): Promise<Wait | undefined> {
-    const { registry, admission } = this.#parts;
+    const { registry, gate } = this.#parts;
     const { name, process, orderedAt } = renewal;
     const restarting = working(`waiting for the new process of ${name}`);
-    if (orderedAt === undefined) return this.#order(job, renewal).then(() => restarting);
+    if (orderedAt === undefined) return (await this.#order(job, renewal)) ?? restarting;
     const [agent, view] = [registry.node(name), registry.server(name)];
     if (agent && !(isReporting(agent) && processOf(agent) !== process)) {
       if (Math.abs(this.#parts.jobs.clock.now() - orderedAt) < AGENT_LIMIT_MS)
@@ -328,26 +327,32 @@ export class Rejuvenation {
       if (!job.data.missing.includes(name)) job.data.missing.push(name);
     }
     if (!view) return undefined;
-    if (view.state !== "up" || (view.report?.incarnation ?? process) === process)
-      return blockedBy(this.#parts, [name]) ?? restarting;
-    const progress = await admission.waitsFor(view.component);
-    return progress === undefined ? undefined : groupWait(this.#parts, view.component, progress);
+    const cause = (view.report?.incarnation ?? process) === process ? "is starting" : gate.causeOf(name);
+    if (cause === undefined) return undefined;
+    return blockedBy(this.#parts, [name]) ?? working(`${restarting.detail}, which ${cause}`);
   }
 
-  async #order(job: Job<Round>, renewal: Renewal): Promise<void> {
+  /** Resolves with the obstacle if another server has failed since the choice, which is then taken back. */
+  async #order(job: Job<Round>, renewal: Renewal): Promise<Wait | undefined> {
     const { registry, membership, admission, server } = this.#parts;
     const { name } = renewal;
-    server.log.info({ server: name }, "replacing the server's process");
     const isDrained = registry.server(name)?.component === "execution-server";
     if (isDrained) {
       admission.release([name]);
       await job.sleep(DRAIN_MS);
     }
-    // It is written together with a server's order, so a manager that replaces itself does so once.
-    renewal.orderedAt = this.#parts.jobs.clock.now();
-    if (!registry.node(name)) membership.replace(name);
-    else server.send(name, { kind: "processOrder", server: name, incarnation: "", action: "shutDown" });
+    const obstacle = this.#obstacleTo(name);
+    if (obstacle) job.data.current = undefined;
+    else {
+      server.log.info({ server: name }, "replacing the server's process");
+      // It is written together with a server's order, so a manager that replaces itself does so once.
+      renewal.orderedAt = this.#parts.jobs.clock.now();
+      delete job.data.asked[name];
+      if (!registry.node(name)) membership.replace(name);
+      else server.send(name, { kind: "processOrder", server: name, incarnation: "", action: "shutDown" });
+    }
     if (isDrained) admission.endRelease([name]);
     await job.save();
+    return obstacle;
   }
 }

@@ -3,11 +3,9 @@ import { join } from "node:path";
 import { startedAtOf } from "../../../runtime/incarnation.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
+import type { DisruptionGate } from "../../membership/disruption-gate.ts";
 import type { PlacedServer } from "../../membership/orders.ts";
 import type { ServerView } from "../../membership/views.ts";
-import type { Degrees } from "../../replication/degrees/degrees.ts";
-import type { MemberAdmission } from "../../replication/degrees/member-admission.ts";
-import { awaitSpare, toleratedWith } from "../../replication/degrees/spare.ts";
 import type { Agents } from "../nodes/agents.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 import type { Rejuvenation } from "../rejuvenation/rejuvenation.ts";
@@ -24,8 +22,7 @@ const timeText = (time: number | undefined): string | null =>
 interface ServersParts extends BaseParts<"server" | "registry" | "membership"> {
   readonly nodes: NodeRecords;
   readonly agents: Agents;
-  readonly degrees: Degrees;
-  readonly admission: Pick<MemberAdmission, "historyObstacle">;
+  readonly gate: Pick<DisruptionGate, "obstacleTo" | "settled">;
   readonly rejuvenation: Pick<Rejuvenation, "outlookOf">;
 }
 
@@ -59,30 +56,18 @@ export class Servers {
 
   /** Ends one server and keeps it ended. Returns once that is ordered; refuses to end more than is tolerated unless forced. */
   async end({ server, kill, force }: { server: string; kill: boolean; force: boolean }, actor: Actor): Promise<void> {
-    const { membership, registry } = this.#parts;
-    const target = this.#placed(server);
-    const { degrees, admission } = this.#parts;
-    const historyObstacle = (): string | undefined => admission.historyObstacle(server);
-    const unready = force || target.ended ? "" : await awaitSpare({ registry, degrees, historyObstacle }, target);
+    const { membership, gate } = this.#parts;
+    if (!force && this.#placed(server).ended === undefined) await gate.settled(server);
     const { component, ended } = this.#placed(server);
-    // A server that was just ordered to stop still counts as up for a moment.
-    const stopping = registry
-      .of(component)
-      .filter((view) => view.state === "up" && membership.find(view.server)?.ended !== undefined);
-    const faultsToleratedNow = toleratedWith(this.#parts, target) - stopping.length;
-    if (component === "configuration-manager" && ended === undefined && faultsToleratedNow < 1)
+    const wait = ended === undefined ? gate.obstacleTo([server], "stop") : undefined;
+    if (wait && component === "configuration-manager")
       throw new AdministrationError(
         "refused",
         "The last configuration manager cannot be stopped: nothing could start it again.",
         "server",
       );
-    if (!force && ended === undefined && faultsToleratedNow < 1) {
-      const text = `The cluster cannot spare another ${component}: it would stop serving requests.${unready} Force the stop to do it anyway.`;
-      throw new AdministrationError("refused", text, "server");
-    }
-    const obstacle = force || ended !== undefined ? undefined : historyObstacle();
-    if (obstacle !== undefined) {
-      const text = `The cluster cannot spare ${server} yet: ${obstacle}. Force the stop to do it anyway.`;
+    if (wait && !force) {
+      const text = `The cluster cannot spare ${server}: ${wait.detail}. Force the stop to do it anyway.`;
       throw new AdministrationError("refused", text, "server");
     }
     // The data folder's token belongs to no user.

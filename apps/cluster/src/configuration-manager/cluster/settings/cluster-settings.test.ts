@@ -3,6 +3,7 @@ import { useScratch } from "../../../adapters/testing/scratch.test-support.ts";
 import { type ClusterFile, readClusterFile, writeClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import type { SettingValues } from "../../../runtime/configuration/setting-changes.ts";
 import type { PlacedServer } from "../../membership/orders.ts";
+import type { Wait } from "../../membership/waits.ts";
 import { MemoryFile } from "../../storage/memory.ts";
 import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 import { ClusterSettings, restoreSettings } from "./cluster-settings.ts";
@@ -141,40 +142,55 @@ describe("a change", () => {
   });
 });
 
-test("servers restart one at a time, the primary last, and not after one that cannot start", async () => {
-  const names = ["traffic-regulator-1", "traffic-regulator-2"];
+function rolloutOf(names: string[]) {
   const placed = new Map<string, object>(names.map((server) => [server, { server, incarnation: "1", settings: {} }]));
-  const up = (incarnation: string, role = "backup") => ({ state: "up", health: { incarnation, role } });
-  const views = new Map<string, object>(names.map((name, index) => [name, up("1.a", index ? "backup" : "primary")]));
-  const replaced: string[] = [];
+  const views = new Map<string, object>(names.map((name, index) => [name, up(index ? "backup" : "primary")]));
+  const [replaced, causes, obstacles] = [[] as string[], new Map<string, string>(), [] as Wait[]];
   const jobs = new TestJobs();
   const rollout = new Rollout({
     memory: { value: { settings: { awaited: names } }, changed: () => undefined },
     membership: {
       find: (server: string) => placed.get(server),
-      replace: (server: string) => replaced.push(server) && placed.set(server, { server, incarnation: "2" }),
+      replace(server: string) {
+        replaced.push(server);
+        placed.set(server, { server, incarnation: "2" });
+        causes.set(server, "is starting");
+      },
     },
     registry: { server: (name: string) => views.get(name), node: () => ({ state: "up" }) },
-    degrees: { statusOf: () => ({ faultsToleratedNow: 1 }) },
-    admission: { historyObstacle: () => undefined },
+    gate: { causeOf: (server: string) => causes.get(server), obstacleTo: () => obstacles[0] },
     jobs,
     restartProblem: async () => undefined,
   } as unknown as RolloutParts);
   rollout.jobs.open();
-  const stepWith = async (server: string, view: object): Promise<string[]> => {
-    views.set(server, view);
-    await jobs.step();
-    return rollout.pending.map(({ state }) => state);
-  };
-  await jobs.step();
-  const crashed = { state: "down", report: { lastExit: { incarnation: "2.a", cause: "exit code 1" } } };
-  expect(await stepWith("traffic-regulator-2", crashed)).toEqual(["waiting", "blocked"]);
-  expect(await stepWith("traffic-regulator-1", { state: "down" })).toEqual(["waiting", "blocked"]);
+  const step = (): Promise<string[]> => jobs.step().then(() => rollout.pending.map(({ state }) => state));
+  return { rollout, jobs, views, replaced, causes, obstacles, step };
+}
+
+const up = (role: string) => ({ state: "up", health: { role } });
+
+test("servers restart one at a time, the primary last, and not after one that cannot start", async () => {
+  const [primary, standby] = ["traffic-regulator-1", "traffic-regulator-2"];
+  const { rollout, views, replaced, causes, step } = rolloutOf([primary, standby]);
+  await step();
+  views.set(standby, { state: "down", report: { lastExit: { incarnation: "2.a", cause: "exit code 1" } } });
+  expect(await step()).toEqual(["waiting", "blocked"]);
+  views.set(primary, { state: "down" });
+  expect(await step()).toEqual(["waiting", "blocked"]);
   expect([rollout.isRestarting, rollout.isAdvancing]).toEqual([true, false]);
-  views.set("traffic-regulator-1", up("1.b", "primary"));
-  expect(await stepWith("traffic-regulator-2", { ...up("2.b"), unready: "behind" })).toEqual(["waiting", "waiting"]);
-  expect(replaced).toEqual(["traffic-regulator-2"]);
-  expect(await stepWith("traffic-regulator-2", up("2.b"))).toEqual(["waiting"]);
-  expect(await stepWith("traffic-regulator-1", up("2.a"))).toEqual([]);
-  expect(replaced).toEqual(names.toReversed());
+  views.set(primary, up("primary")).set(standby, up("backup"));
+  expect([await step(), replaced]).toEqual([["waiting", "waiting"], [standby]]);
+  causes.clear();
+  expect(await step()).toEqual(["waiting"]);
+  causes.clear();
+  expect([await step(), replaced]).toEqual([[], [standby, primary]]);
+});
+
+test("a server that is needed keeps its process, and the rollout is blocked only by a failure", async () => {
+  const { jobs, replaced, obstacles, step } = rolloutOf(["state-replica-1"]);
+  obstacles[0] = { state: "working", detail: "state-replica-2 is starting" };
+  expect(await step()).toEqual(["waiting"]);
+  obstacles[0] = { state: "blocked", detail: "state-replica-2 has crashed", subject: "state-replica-2" };
+  expect([await step(), replaced]).toEqual([["blocked"], []]);
+  expect(jobs.actions[0]?.wait).toEqual({ ...obstacles[0], detail: "state-replica-1: state-replica-2 has crashed" });
 });

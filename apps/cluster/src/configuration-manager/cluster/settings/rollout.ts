@@ -5,11 +5,11 @@
 import type { ServerName } from "@redoubt/shared";
 import { z } from "zod";
 import type { PendingServer } from "../../../runtime/configuration/setting-changes.ts";
-import type { Degrees } from "../../replication/degrees/degrees.ts";
-import type { MemberAdmission } from "../../replication/degrees/member-admission.ts";
+import type { DisruptionGate } from "../../membership/disruption-gate.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { PlacedServer } from "../../membership/orders.ts";
 import type { Registry } from "../../membership/registry.ts";
+import type { Wait } from "../../membership/waits.ts";
 import type { RestartCheck } from "../rejuvenation/restart-check.ts";
 import type { MemoryPart } from "../../storage/memory.ts";
 import { done, type Status } from "../jobs/job.ts";
@@ -19,8 +19,7 @@ export interface RolloutParts {
   readonly memory: MemoryPart<"settings">;
   readonly membership: Pick<Membership, "find" | "replace">;
   readonly registry: Pick<Registry, "server" | "node">;
-  readonly degrees: Pick<Degrees, "statusOf">;
-  readonly admission: Pick<MemberAdmission, "historyObstacle">;
+  readonly gate: Pick<DisruptionGate, "obstacleTo" | "causeOf">;
   readonly jobs: JobRunner;
   readonly restartProblem: RestartCheck;
 }
@@ -29,7 +28,7 @@ export class Rollout {
   readonly #parts: RolloutParts;
   readonly jobs: Jobs<null>;
   /** Why a server is not restarted, as the last step found. */
-  #obstacles = new Map<ServerName, string>();
+  #obstacles = new Map<ServerName, Wait>();
 
   constructor(parts: RolloutParts) {
     this.#parts = parts;
@@ -55,7 +54,8 @@ export class Rollout {
     const blocked = pending.find(({ state }) => state === "blocked");
     const state = blocked ? "blocked" : pending.some((each) => each.state === "waiting") ? "working" : "queued";
     const detail = pending.map((each) => `${each.server}: ${each.detail}`).join(". ");
-    return (!this.isRestarting && this.jobs.obstacle()) || { state, detail, subject: blocked?.server };
+    const subject = blocked && (this.#obstacles.get(blocked.server)?.subject ?? blocked.server);
+    return (!this.isRestarting && this.jobs.obstacle()) || { state, detail, subject };
   }
 
   get pending(): PendingServer[] {
@@ -92,30 +92,24 @@ export class Rollout {
   }
 
   /** Resolves with the obstacles if no server can be restarted. */
-  async #restartNext(): Promise<Map<ServerName, string>> {
-    const { membership, registry } = this.#parts;
+  async #restartNext(): Promise<Map<ServerName, Wait>> {
+    const { membership, registry, gate, restartProblem } = this.#parts;
     const isPrimary = ({ server }: PlacedServer): number => Number(registry.server(server)?.health?.role === "primary");
     const outdated = this.#awaited.filter((placed) => placed.settings).sort((a, b) => isPrimary(a) - isPrimary(b));
-    const obstacles = new Map<ServerName, string>();
-    for (const placed of outdated) {
-      const obstacle = await this.#obstacleTo(placed);
+    const obstacles = new Map<ServerName, Wait>();
+    for (const { server, component, node } of outdated) {
+      const problem = await restartProblem({ name: server, component, node });
+      const obstacle: Wait | undefined =
+        problem === undefined
+          ? gate.obstacleTo([server], "restart")
+          : { state: "blocked", detail: `a new process might not start: ${problem}` };
       if (obstacle === undefined) {
-        if (!this.jobs.obstacle()) membership.replace(placed.server);
+        if (!this.jobs.obstacle()) membership.replace(server);
         return new Map();
       }
-      obstacles.set(placed.server, obstacle);
+      obstacles.set(server, obstacle);
     }
     return obstacles;
-  }
-
-  /** Regulators restart even without a standby: their settings may be what keeps clients out. */
-  async #obstacleTo({ server, component, node }: PlacedServer): Promise<string | undefined> {
-    const { degrees, admission, restartProblem } = this.#parts;
-    const problem = await restartProblem({ name: server, component, node });
-    if (problem !== undefined) return `a new process might not start: ${problem}`;
-    const { faultsToleratedNow, faultsToleratedByDesign } = degrees.statusOf(component);
-    const isNeeded = component !== "traffic-regulator" && faultsToleratedNow === 0 && faultsToleratedByDesign > 0;
-    return isNeeded ? "it restarts when its group can spare a server" : admission.historyObstacle(server);
   }
 
   get #awaited(): PlacedServer[] {
@@ -124,11 +118,8 @@ export class Rollout {
     return awaited.flatMap((server) => membership.find(server) ?? []).filter((placed) => !this.#isDone(placed));
   }
 
-  #isDone(placed: PlacedServer): boolean {
-    const { registry } = this.#parts;
-    const view = registry.server(placed.server);
-    if (placed.settings || view?.state !== "up") return false;
-    return view.health?.incarnation.startsWith(`${placed.incarnation}.`) === true && view.unready === undefined;
+  #isDone({ server, settings }: PlacedServer): boolean {
+    return !settings && this.#parts.gate.causeOf(server) === undefined;
   }
 
   #isAbsent({ node, ended }: PlacedServer): boolean {
@@ -136,19 +127,18 @@ export class Rollout {
   }
 
   #progressOf(placed: PlacedServer): Omit<PendingServer, "server"> {
-    const { registry } = this.#parts;
+    const { registry, gate } = this.#parts;
     if (this.#isAbsent(placed)) {
       const cause = placed.ended ? "it is stopped" : `its node ${placed.node} is down`;
       return { state: "absent", detail: `${cause}; its next process gets the new values` };
     }
     if (placed.settings) {
-      const obstacle = this.#obstacles.get(placed.server);
-      return { state: obstacle ? "blocked" : "waiting", detail: obstacle ?? "it is waiting for its turn to restart" };
+      const { state, detail = "it is waiting for its turn to restart" } = this.#obstacles.get(placed.server) ?? {};
+      return { state: state === "blocked" ? state : "waiting", detail };
     }
-    const view = registry.server(placed.server);
-    const exit = view?.report?.lastExit;
+    const exit = registry.server(placed.server)?.report?.lastExit;
     if (exit?.incarnation.startsWith(`${placed.incarnation}.`) && !exit.isOrdered)
       return { state: "blocked", detail: `its new process has crashed (${exit.cause}); see its log` };
-    return { state: "waiting", detail: view?.unready ?? "it is restarting" };
+    return { state: "waiting", detail: `it ${gate.causeOf(placed.server)}` };
   }
 }

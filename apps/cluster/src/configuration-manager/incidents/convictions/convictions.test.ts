@@ -3,6 +3,7 @@ import type { FeedFact, RegulatorFact } from "@redoubt/shared";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { Actor } from "../../api/actor.ts";
 import type { PlacementAnswer } from "../../links/state-link.ts";
+import { DisruptionGate } from "../../membership/disruption-gate.ts";
 import type { PlacedServer } from "../../membership/orders.ts";
 import type { ServerView } from "../../membership/views.ts";
 import { TestJobs } from "../../testing/test-jobs.test-support.ts";
@@ -40,7 +41,7 @@ function startManager(): void {
   const store = { settings: { set: async (key: string, to: unknown) => settings.set(key, to) } };
   const group = () => ({ epoch: 1, settledEpoch: 1, faultsTolerated: 1, members: Object.keys(journals), journals });
   jobs = new TestJobs(undefined, { now: () => now });
-  const parts: ConvictionParts = {
+  const parts: Omit<ConvictionParts, "gate"> = {
     memory: {
       ...memoryOver(value),
       write: () => {
@@ -87,16 +88,18 @@ function startManager(): void {
       },
     },
     state: { placement: async () => [group()] as unknown as PlacementAnswer },
-    cluster: { settings: { acceptanceFaultsTolerated: 1 } },
     jobs,
     restartProblem: async () => undefined,
   };
-  convictions = new Convictions(parts);
+  const cluster = { settings: { acceptanceFaultsTolerated: "1" } };
+  const degrees = () => ({ changeTo: () => undefined, surge: { serversOf: () => [] } });
+  convictions = new Convictions({ ...parts, gate: new DisruptionGate({ ...parts, cluster, degrees }) });
   convictions.open({ settings: settings as never });
 }
 
 function setProcess(server: string, incarnation: string, rebuilt?: string): void {
-  const process = { state: "up", report: { state: "running", incarnation, rebuilt }, health: { incarnation } };
+  const report = { state: "running", incarnation: `1.${incarnation}`, rebuilt };
+  const process = { state: "up", incarnation: "1", report, health: { ...report, role: "primary", counters: {} } };
   views = views.filter((each) => each.server !== server);
   views.push({ server, component: componentOf(server), ...process } as unknown as ServerView);
 }
@@ -105,14 +108,14 @@ beforeEach(() => {
   [views, captured, replaced, timeline, events] = [[], [], [], [], []];
   [rebuilds, drained, settings] = [new Map(), new Set(), new Map()];
   [agentVersion, now, stored] = [1, 1e12, "{}"];
-  for (const server of [...REPLICAS, ...namesOf("acceptance-test-server"), ...namesOf("execution-server")])
+  for (const server of ["state-replica", "state-master", "acceptance-test-server", "execution-server"].flatMap(namesOf))
     setProcess(server, "first");
   journals = Object.fromEntries(REPLICAS.map((server) => [server, "old"]));
   startManager();
 });
 
 async function accuse(server: string, generation = 0, executionServer?: number): Promise<void> {
-  const alternative = executionServer && { server: `execution-server-${executionServer}`, incarnation: "first" };
+  const alternative = executionServer && { server: `execution-server-${executionServer}`, incarnation: "1.first" };
   const accusation = { generation, ...(alternative && { alternative }) };
   const fact = { server, component: componentOf(server), act: "false-verdict", detail: "it lied", accusation };
   convictions.take(fact as unknown as Extract<RegulatorFact, { kind: "misbehaviour" }>);
@@ -180,7 +183,7 @@ describe("a replica that is proved to lie", () => {
     await expect
       .poll(() => timeline)
       .toEqual([
-        `replacement is waiting: only 1 other state-replica is ready, and the quorum is 2 (unavailable: ${FIRST})`,
+        `replacement is waiting: 1 other state-replica is ready, and 2 must be: ${FIRST} does not respond`,
       ]);
     view(FIRST).state = "up";
     await jobs.step();
@@ -229,7 +232,7 @@ it("replaces one server at a time, and an acceptance test server only while a+1 
   ]);
   view("acceptance-test-server-2").state = "down";
   await comeBack(LIAR);
-  expect(latest()?.detail).toContain("the quorum is 2");
+  expect(latest()?.detail).toContain("and 2 must be");
   view("acceptance-test-server-2").state = "up";
   await jobs.step();
   expect([captured, rebuilds.get(TESTER)]).toEqual([[TESTER], undefined]);

@@ -211,7 +211,7 @@ export class Convictions {
     if (!parts.membership.find(server))
       return { state: "dismissed", detail: "the server was removed from the cluster" };
     if (record.state === "rejoining") return rejoin(parts, record, groups);
-    const unsafe = this.#jobs.obstacle(server)?.detail ?? safetyObstacle(parts, record, this.#records, groups);
+    const unsafe = this.#jobs.obstacle(server)?.detail ?? safetyObstacle(parts, record);
     if (record.state === "isolating") {
       // Until the process is frozen, the replacement gives way if the cluster needs the server after all.
       const isUntouched = record.isolated === undefined && parts.registry.server(server)?.report?.rebuilt !== record.id;

@@ -4,6 +4,7 @@ import type { RestartCheck } from "../../cluster/rejuvenation/restart-check.ts";
 import type { Registry } from "../../membership/registry.ts";
 import type { RegulatorLink } from "../../links/regulator-link.ts";
 import type { StateLink } from "../../links/state-link.ts";
+import type { DisruptionGate } from "../../membership/disruption-gate.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { Isolation } from "../isolation/isolation.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
@@ -21,7 +22,7 @@ export interface ConvictionParts {
   readonly regulator: Pick<RegulatorLink, "configure" | "drain" | "endDrain">;
   readonly isolation: Pick<Isolation, "capture" | "hasArchive">;
   readonly state: Pick<StateLink, "placement">;
-  readonly cluster: { readonly settings: Readonly<Record<string, unknown>> };
+  readonly gate: Pick<DisruptionGate, "obstacleTo">;
   readonly jobs: JobRunner;
   readonly restartProblem: RestartCheck;
 }

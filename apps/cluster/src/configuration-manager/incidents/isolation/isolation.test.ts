@@ -5,6 +5,7 @@ import { useScratch } from "../../../adapters/testing/scratch.test-support.ts";
 import { writeDescription } from "../../../isolation/archives.ts";
 import type { Actor } from "../../api/actor.ts";
 import type { ServerView } from "../../membership/views.ts";
+import { type Wait, working } from "../../membership/waits.ts";
 import { ArchiveIndex, type ArchiveIndexParts } from "./archive-index.ts";
 import { Isolation } from "./isolation.ts";
 import type { IsolationPolicy } from "./types.ts";
@@ -14,7 +15,7 @@ const ask = { reason: "a closer look", force: false };
 
 const folder = useScratch();
 let servers: ServerView[];
-let tolerated: number;
+let obstacle: Wait | undefined;
 /** Server, incarnation, and who requested the archive; undefined if it was shut down without one. */
 let discarded: [string, string, string | undefined][];
 let incidents: IncidentFact[];
@@ -26,17 +27,13 @@ beforeEach(async () => {
     const report = { state: "running", incarnation: "1.a" };
     return { server, component: server.slice(0, -2), state: "up", report } as unknown as ServerView;
   });
-  [tolerated, discarded, incidents] = [1, [], []];
+  [obstacle, discarded, incidents] = [undefined, [], []];
   const store = { settings: { set: async () => undefined } } as unknown as ManagerStore;
   isolation = new Isolation({
     archives: new ArchiveIndex({ folder: folder.path, nodes: { all: [] } } as unknown as ArchiveIndexParts),
     database: { answering: (work) => work(store) },
-    registry: {
-      isSound: ({ state }: ServerView) => state === "up",
-      server: (name) => servers.find(({ server }) => server === name),
-      of: (component) => servers.filter((each) => each.component === component),
-    },
-    degrees: { statusOf: () => ({ faultsToleratedNow: tolerated }) as never },
+    registry: { server: (name) => servers.find(({ server }) => server === name) },
+    gate: { settled: async () => undefined, obstacleTo: () => obstacle },
     incidents: { report: async (fact) => void incidents.push(fact), close: async () => undefined },
     discard: (server, incarnation, archive) => discarded.push([server, incarnation, archive?.by]),
   });
@@ -81,7 +78,7 @@ describe("servers found at fault", () => {
 
   it("are shut down when no other server can do their work", async () => {
     await isolation.setPolicy("isolate", ada);
-    servers = servers.filter(({ server }) => server !== "execution-server-2");
+    obstacle = working("execution-server-2 is starting");
     isolation.discard("execution-server-1", "1.a", "it lied");
     expect(discarded).toEqual([["execution-server-1", "1.a", undefined]]);
   });
@@ -102,7 +99,7 @@ describe("manual isolation", () => {
   });
 
   it("refuses a server that cannot be spared, unless forced", async () => {
-    tolerated = 0;
+    obstacle = working("state-replica-2 is starting");
     await expect(isolation.isolate({ ...ask, server: "state-replica-1" }, ada)).rejects.toMatchObject({
       code: "refused",
     });

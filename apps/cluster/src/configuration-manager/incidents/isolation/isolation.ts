@@ -10,8 +10,7 @@ import { z } from "zod";
 import { ARCHIVES_BYTES_MAX, ARCHIVES_MAX } from "../../../isolation/archives.ts";
 import { CAPTURE_LIMIT_MS } from "../../../isolation/capture.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
-import type { Degrees } from "../../replication/degrees/degrees.ts";
-import { awaitSpare, toleratedWith } from "../../replication/degrees/spare.ts";
+import type { DisruptionGate } from "../../membership/disruption-gate.ts";
 import type { Incidents } from "../records/incidents.ts";
 import type { Registry } from "../../membership/registry.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
@@ -34,8 +33,8 @@ export const newArchiveId = (server: ServerName): string =>
 export interface IsolationParts {
   readonly archives: ArchiveIndex;
   readonly database: Pick<ManagerDatabase, "answering">;
-  readonly registry: Pick<Registry, "server" | "of" | "isSound">;
-  readonly degrees: Pick<Degrees, "statusOf">;
+  readonly registry: Pick<Registry, "server">;
+  readonly gate: Pick<DisruptionGate, "obstacleTo" | "settled">;
   readonly incidents: Pick<Incidents, "report" | "close">;
   /** Fences the process. With an archive it is frozen and captured; otherwise it is killed immediately. */
   readonly discard: (server: ServerName, incarnation: string, archive?: ProcessOrderMessage["archive"]) => void;
@@ -98,12 +97,13 @@ export class Isolation {
       const text = `A ${component} holds the cluster's keys, which must not be archived. These components can be isolated: ${ISOLABLE.join(", ")}.`;
       throw new AdministrationError("refused", text, "server");
     }
-    const unready = force ? "" : await awaitSpare(this.#parts, view);
+    if (!force) await this.#parts.gate.settled(server);
     const { report } = view;
     if (report?.state !== "running" || this.#isInProgress(server))
       throw new AdministrationError("conflict", `${server} is not running; try again when it is up.`, "server");
-    if (!force && toleratedWith(this.#parts, view) < 1) {
-      const text = `The cluster cannot spare another ${component}: it would stop serving requests.${unready} Force the isolation to do it anyway.`;
+    const wait = force ? undefined : this.#parts.gate.obstacleTo([server], "stop");
+    if (wait) {
+      const text = `The cluster cannot spare ${server}: ${wait.detail}. Force the isolation to do it anyway.`;
       throw new AdministrationError("refused", text, "server");
     }
     return { archiveId: this.#begin(server, report.incarnation, { reason, by: name }) };
@@ -149,13 +149,11 @@ export class Isolation {
 
   /** Only one server is isolated at a time, and only while others can do its work. */
   #mayIsolate(server: ServerName): boolean {
-    const { registry, archives } = this.#parts;
+    const { gate, archives } = this.#parts;
     if (this.#policy !== "isolate" || [...this.#pending.keys()].some((each) => this.#isInProgress(each))) return false;
-    const component = registry.server(server)?.component;
-    const others = component ? registry.of(component).filter((other) => other.server !== server) : [];
     const last = archives.known.find(({ by }) => by === BY_POLICY);
     const isRecent = last !== undefined && Date.now() - Date.parse(last.isolatedAt) < POLICY_PAUSE_MS;
-    return !isRecent && others.some(({ state }) => state === "up");
+    return !isRecent && gate.obstacleTo([server], "stop") === undefined;
   }
 
   #begin(server: ServerName, incarnation: string, about: { reason: string; by: string }): string {

@@ -16,9 +16,8 @@ import type { BaseParts } from "../../links/base-parts.ts";
 import type { LeaseHolders } from "../../links/lease-holders.ts";
 import { type NodeView, type ServerView, writeFaultOf } from "../../membership/views.ts";
 import type { Signatures } from "../../quarantine/signatures/signatures.ts";
-import { holdsHistory } from "../../replication/masters/complete-databases.ts";
+import { holdsHistory } from "../../membership/history-holders.ts";
 import type { Degrees } from "../../replication/degrees/degrees.ts";
-import { isCompleteReplica } from "../../replication/degrees/replica-history.ts";
 import { layoutOf } from "../../replication/placement/layout.ts";
 import type { Moves } from "../../replication/placement/moves.ts";
 import type { TrafficView } from "../health/traffic.ts";
@@ -80,7 +79,7 @@ export class ClusterView {
       degrees: degrees.all(),
       domains: domainTolerance(layoutOf(this.#parts)),
       history: {
-        "state-replica": { complete: replicas.filter(isCompleteReplica).length, servers: replicas.length },
+        "state-replica": { complete: replicas.filter(holdsHistory).length, servers: replicas.length },
         "state-master": { complete: masters.filter(holdsHistory).length, servers: masters.length },
       },
       logs: traffic.logs,

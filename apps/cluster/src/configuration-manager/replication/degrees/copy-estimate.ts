@@ -10,9 +10,7 @@ import {
 import { formatBytes } from "@redoubt/shared";
 import type { BaseParts } from "../../links/base-parts.ts";
 import { replicaBytes, typical } from "../../membership/server-tasks.ts";
-import { historyObstacle } from "../masters/complete-databases.ts";
-import { serversOf } from "./degree-run.ts";
-import { isCompleteReplica, replicaHistoryObstacle } from "./replica-history.ts";
+import { holdsHistory } from "../../membership/history-holders.ts";
 import type { DegreePlan, DiskNeed } from "./types.ts";
 
 /** For the copy and its check together, until a transfer in this cluster has been measured. */
@@ -65,7 +63,7 @@ function joinsFromSnapshot({ registry }: EstimateParts, size: number): boolean {
   const objects = typical(replicas, (counters) => counters.objects) ?? 0;
   const slots = typical(replicas, ({ appliedThrough = 0, horizonSlot = 0 }) => appliedThrough - horizonSlot) ?? 0;
   const witnesses = replicas.filter(
-    (view) => isCompleteReplica(view) && view.health?.counters.lacksHistoryThrough === 0,
+    (view) => holdsHistory(view) && view.health?.counters.lacksHistoryThrough === 0,
   );
   return (objects >= JOIN_LIMITS.objectsMin || slots >= JOIN_LIMITS.slotsMin) && witnesses.length >= majority(size);
 }
@@ -92,15 +90,6 @@ function disksOf({ cluster, registry }: EstimateParts, targets: readonly string[
     });
 }
 
-/** Servers leave only when enough of the others hold all of the history. */
-function withHistoryWait({ registry }: EstimateParts, component: ServerComponent, planning: DegreePlanning) {
-  const leaving = serversOf(planning, "stop");
-  if (!keepsState(component) || leaving.length === 0) return planning;
-  const obstacleIn = component === "state-master" ? historyObstacle : replicaHistoryObstacle;
-  const obstacle = obstacleIn(registry.of(component), leaving, planning.to.wanted);
-  return obstacle ? { ...planning, warnings: [...planning.warnings, `The change will wait: ${obstacle}.`] } : planning;
-}
-
 /** Adds the estimate, and a blocker for each disk that is too small. */
 export function withCopyEstimate(
   parts: EstimateParts,
@@ -109,7 +98,7 @@ export function withCopyEstimate(
 ): DegreePlanning & CopyEstimate {
   const targets = planning.steps.filter(({ action }) => action === "start").map(({ node }) => node);
   if (!keepsState(component) || targets.length === 0)
-    return { ...withHistoryWait(parts, component, planning), bytesToCopy: 0, copyMs: 0, disks: [] };
+    return { ...planning, bytesToCopy: 0, copyMs: 0, disks: [] };
   const { copied, stored } = sizesOf(parts, component);
   // Until a replica has its history, it also has the snapshot and a second store, each about as large as the first.
   const isJoin = component === "state-replica" && joinsFromSnapshot(parts, planning.from.wanted + 2);

@@ -13,7 +13,7 @@ import { isAnyAdvancing, recoveriesOf } from "../../membership/server-tasks.ts";
 import { type GroupWaitParts, groupWait, type Wait, working } from "../../membership/waits.ts";
 import type { StoredJob } from "../../storage/stored-jobs.ts";
 import type { MemberAdmission } from "./member-admission.ts";
-import { replicaHistoryObstacle } from "./replica-history.ts";
+import { type GatedParts, removalObstacle } from "./removal.ts";
 import type { DegreeChange } from "./types.ts";
 
 const WATCH_MS = 200;
@@ -34,7 +34,7 @@ export const changeSchema = z.object({
 });
 export type Change = z.infer<typeof changeSchema>;
 
-export interface DegreeRunParts extends BaseParts<"database">, GroupWaitParts {
+export interface DegreeRunParts extends BaseParts<"database">, GroupWaitParts, GatedParts {
   readonly jobs: Pick<JobRunner, "clock">;
   readonly admission: Pick<MemberAdmission, "release" | "endRelease" | "waitsFor">;
   /** Why servers cannot be placed, if they cannot. */
@@ -49,7 +49,7 @@ export async function changeDegree(parts: DegreeRunParts, job: Job<Change>): Pro
   const { changeId, component, previous, wanted } = job.data;
   try {
     if (leaving.length > 0) {
-      if (component === "state-replica") await until(parts, job, async () => waitForHistory(parts, wanted));
+      await until(parts, job, async () => removalObstacle(parts, leaving));
       admission.release(leaving);
       await job.sleep(DRAIN_MS, working(`draining ${leaving.join(", ")}`));
       await until(parts, job, () => waitForGroup(parts, component, leaving));
@@ -81,11 +81,6 @@ export async function waitForSize(parts: DegreeRunParts, component: ServerCompon
   const progress = starting.length > 0 ? `waiting for ${starting.join(", ")} to start` : "waiting for nodes";
   const wait: Wait = shortage ? { state: "blocked", detail: shortage } : groupWait(parts, component, progress);
   return { ...wait, detail: `${live} of ${size} up; ${wait.detail}` };
-}
-
-function waitForHistory({ registry, leaving }: DegreeRunParts, size: number): Wait | undefined {
-  const obstacle = replicaHistoryObstacle(registry.of("state-replica"), leaving, size);
-  return obstacle === undefined ? undefined : working(obstacle);
 }
 
 async function waitForGroup(parts: DegreeRunParts, component: ServerComponent, leaving?: readonly ServerName[]) {

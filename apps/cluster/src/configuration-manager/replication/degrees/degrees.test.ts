@@ -133,6 +133,20 @@ it("names the servers that a change adds or removes, only while it runs", async 
 });
 
 describe("a group that shrinks", () => {
+  it("waits, and says so, if a server that is to stay fails after the plan was applied", async () => {
+    const world = await new World({ "state-replica": 5 }).startManager();
+    const plan = await world.plan("state-replica", 3);
+    await world.degrees.apply(plan, ada);
+    const staying = world.membership
+      .of("state-replica")
+      .find(({ server }) => !plan.steps.some((step) => step.server === server));
+    world.unready.add(staying?.server ?? "");
+    world.wait = "nothing";
+    void world.jobs.step();
+    const detail = expect.stringContaining(`3 must be: ${staying?.server} does not respond`);
+    await expect.poll(() => world.jobs.actions[0]?.wait).toMatchObject({ state: "blocked", detail });
+  });
+
   it.each([
     ["state-replica", [2, 4], [1, 3, 5]],
     ["state-master", [1, 2], [3, 4, 5]],

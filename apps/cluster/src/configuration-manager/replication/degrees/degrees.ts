@@ -39,11 +39,12 @@ import { DegreePlacement, type DegreePlacementParts } from "./degree-placement.t
 import { type Change, changeDegree, changeOf, changeSchema, jobOf, serversOf, waitForSize } from "./degree-run.ts";
 import type { MemberAdmission } from "./member-admission.ts";
 import { decisionOf } from "./policies.ts";
+import { type GatedParts, withRemovalWait } from "./removal.ts";
 import { StoredPlans } from "./stored-plans.ts";
 import { SurgeServers } from "./surge-servers.ts";
 import type { DegreeChange, DegreeDetail, DegreePlan, DegreePreview, DegreeStatus, PlanRequest } from "./types.ts";
 
-export interface DegreesParts extends DegreePlacementParts {
+export interface DegreesParts extends DegreePlacementParts, GatedParts {
   readonly admission: MemberAdmission;
   readonly jobs: JobRunner;
 }
@@ -347,7 +348,8 @@ export class Degrees {
       preferred,
       collocated: this.#isCollocated,
     };
-    return withCopyEstimate(this.#parts, component, pods?.plan(question) ?? planDegreeChange(question));
+    const planning = withRemovalWait(this.#parts, pods?.plan(question) ?? planDegreeChange(question));
+    return withCopyEstimate(this.#parts, component, planning);
   }
 
   #partsFor({ component, wanted }: Change) {

@@ -14,7 +14,6 @@ class Known {
   readonly stopped = new Set<string>();
   readonly rebuilding = new Set<string>();
   readonly down = new Set<string>();
-  temporary: string[] = [];
   placed = 3;
   voters: string[] = namesOf("state-master", 3);
   seats = 3;
@@ -55,7 +54,6 @@ class Known {
         })) as unknown as ReturnType<Registry["of"]>,
     },
     regulator: this.regulator,
-    temporaryMasters: () => this.temporary,
     state: { placement: async () => this.groups as PlacementAnswer | undefined },
   });
 }
@@ -78,49 +76,10 @@ describe("membership of state masters", () => {
     expect(await known.admission.waitsFor("state-master")).toBeUndefined();
   });
 
-  const five = (...filling: number[]): Known => {
+  it("is complete before the new databases are filled", async () => {
     const known = Object.assign(new Known(), { placed: 5, voters: namesOf("state-master", 5), seats: 5 });
-    for (const number of filling) known.rebuilding.add(`state-master-${number}`);
-    return known;
-  };
-
-  it("is complete before the new databases are filled, but no complete one may stop meanwhile", async () => {
-    const { admission, rebuilding } = five(4, 5);
-    expect(await admission.waitsFor("state-master")).toBeUndefined();
-    expect(admission.historyObstacle("state-master-1")).toBe(
-      "without state-master-1, 2 masters would hold all of the history, and 3 must: state-master-4 is still filling its database, state-master-5 is still filling its database",
-    );
-    expect(["state-master-4", "state-replica-1"].map((name) => admission.historyObstacle(name))).toEqual([
-      undefined,
-      undefined,
-    ]);
-    rebuilding.delete("state-master-5");
-    expect(admission.historyObstacle("state-master-1")).toBeUndefined();
-  });
-
-  it("stays with leaving masters until enough of the others hold the history", async () => {
-    const { admission, rebuilding, sent } = five(4, 5);
-    admission.release(["state-master-1", "state-master-2"]);
-    expect(sent.at(-1)).toEqual(["state-master-5", { kind: "changeMasters", masters: [] }]);
-    expect(await admission.waitsFor("state-master")).toMatch("1 master would hold all of the history, and 2 must");
-    rebuilding.delete("state-master-4");
-    expect(await admission.waitsFor("state-master")).toMatch("still voting");
-  });
-
-  it("is withdrawn at once from dead masters, whose databases are of no use", async () => {
-    const { admission, down } = five(4, 5);
-    down.add("state-master-1").add("state-master-2");
-    admission.release([...down]);
-    expect(await admission.waitsFor("state-master")).not.toMatch("history");
-  });
-
-  it("needs no history on temporary masters, unless there is only one regular master", () => {
-    const known = five(4, 5);
-    known.temporary = ["state-master-4", "state-master-5"];
-    expect(known.admission.historyObstacle("state-master-1")).toBeUndefined();
-    const single = Object.assign(new Known(), { temporary: ["state-master-2", "state-master-3"] });
-    for (const server of single.temporary) single.rebuilding.add(server);
-    expect(single.admission.historyObstacle("state-master-1")).toMatch("history");
+    known.rebuilding.add("state-master-4").add("state-master-5");
+    expect(await known.admission.waitsFor("state-master")).toBeUndefined();
   });
 
   it("is withdrawn from leaving masters before they are stopped", async () => {

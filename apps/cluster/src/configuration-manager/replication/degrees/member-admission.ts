@@ -11,7 +11,6 @@ import type { StateLink } from "../../links/state-link.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { Registry } from "../../membership/registry.ts";
 import type { ServerView } from "../../membership/views.ts";
-import { historyObstacle } from "../masters/complete-databases.ts";
 
 const are = (servers: readonly ServerName[]): string => `${servers.join(", ")} ${servers.length === 1 ? "is" : "are"}`;
 
@@ -21,8 +20,6 @@ export interface MemberAdmissionParts {
   readonly registry: Pick<Registry, "of">;
   readonly regulator: Pick<RegulatorLink, "drain" | "endDrain" | "name" | "lagOf">;
   readonly state: Pick<StateLink, "placement">;
-  /** The masters that a rejuvenation has added. */
-  readonly temporaryMasters: () => readonly ServerName[];
 }
 
 export class MemberAdmission {
@@ -55,8 +52,7 @@ export class MemberAdmission {
   async waitsFor(component: ServerComponent): Promise<string | undefined> {
     if (component === "traffic-regulator") return this.#handOverRegulator() ?? this.#regulatorsWaitFor();
     if (!keepsState(component)) return undefined;
-    const ofGroup =
-      component === "state-master" ? (this.#shrinkObstacle() ?? this.#mastersWaitFor()) : await this.#replicasWaitFor();
+    const ofGroup = component === "state-master" ? this.#mastersWaitFor() : await this.#replicasWaitFor();
     return ofGroup ?? this.#readinessWaitsFor(component);
   }
 
@@ -79,7 +75,7 @@ export class MemberAdmission {
     if (this.#mastersWaitFor() === undefined && failedReplicas.length === 0) return;
     const message = {
       kind: "changeMasters",
-      masters: this.#shrinkObstacle() === undefined ? this.#staying("state-master") : [],
+      masters: this.#staying("state-master"),
       ...(failedReplicas.length > 0 && { failedReplicas }),
     } as const;
     for (const { server } of this.#parts.membership.of("state-master")) this.#parts.server.send(server, message);
@@ -116,24 +112,6 @@ export class MemberAdmission {
   #staying(component: ServerComponent): ServerName[] {
     const names = this.#parts.membership.of(component).map(({ server }) => server);
     return names.filter((server) => !this.#leaving.has(server));
-  }
-
-  get #regularMasters(): number {
-    const temporary = this.#parts.temporaryMasters();
-    return this.#staying("state-master").filter((server) => !temporary.includes(server)).length;
-  }
-
-  /** Why a planned step may not stop this server yet: too few others would hold all of the history. */
-  historyObstacle(server: ServerName): string | undefined {
-    const masters = this.#parts.registry.of("state-master");
-    if (!masters.some((view) => view.server === server)) return undefined;
-    return historyObstacle(masters, [server], this.#regularMasters);
-  }
-
-  #shrinkObstacle(): string | undefined {
-    const masters = this.#parts.registry.of("state-master");
-    const leaving = masters.flatMap(({ server }) => (this.#leaving.has(server) ? server : []));
-    return leaving.length === 0 ? undefined : historyObstacle(masters, leaving, masters.length - leaving.length);
   }
 
   #mastersWaitFor(): string | undefined {

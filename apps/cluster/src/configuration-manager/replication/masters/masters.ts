@@ -7,7 +7,7 @@ import { majority } from "@redoubt/protocol";
 import type { BaseParts } from "../../links/base-parts.ts";
 import { type MasterDigestAnswer, METADATA_TIMEOUT_MS } from "../../links/state-link.ts";
 import type { ServerView } from "../../membership/views.ts";
-import { holdsHistory, isRebuilding } from "./complete-databases.ts";
+import { holdsHistory, isRebuilding } from "../../membership/history-holders.ts";
 import type { MasterStatus, MastersComparison, MastersStatus, ScrubStatus } from "./types.ts";
 
 const COMPARE_LIMIT_MS = 8_000;

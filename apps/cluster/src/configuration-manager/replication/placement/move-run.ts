@@ -5,7 +5,7 @@
  * A running server is stopped, placed on its new node once its agent confirms the exit, and awaited until it is ready. Only
  * one moves at a time. The servers of a revoked node are down anyway, so they all move at once.
  */
-import { keepsState, moveObstacle } from "@redoubt/protocol";
+import { keepsState, logsObstacle } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import type { Status } from "../../cluster/jobs/job.ts";
 import type { JobRunner } from "../../cluster/jobs/runner.ts";
@@ -13,21 +13,20 @@ import type { Joining } from "../../cluster/nodes/joining.ts";
 import type { NodeRecords } from "../../cluster/nodes/node-records.ts";
 import type { RegulatorLink } from "../../links/regulator-link.ts";
 import type { PlacementAnswer } from "../../links/state-link.ts";
+import type { DisruptionGate } from "../../membership/disruption-gate.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { Registry } from "../../membership/registry.ts";
 import { isAnyAdvancing, recoveriesOf } from "../../membership/server-tasks.ts";
-import { blockedBy, type Wait, working } from "../../membership/waits.ts";
+import { blockedBy, type Wait } from "../../membership/waits.ts";
 import type { MemoryPart } from "../../storage/memory.ts";
 import type { StoredMove, StoredMoveJob } from "../../storage/stored-moves.ts";
-import { replicaHistoryObstacle } from "../degrees/replica-history.ts";
-import { historyObstacle } from "../masters/complete-databases.ts";
 import { readyServers } from "./move-readiness.ts";
 
 /** How long a move may be held up before it is reported as failed. @limit Hosts */
 const MOVE_STALL_MS = 180_000;
 /** How long a moved replica or master may make no progress with copying its data. @limit Hosts */
 const MOVE_COPY_MS = 60 * 60_000;
-/** A stopped server is started again if its group cannot spare it for this long. A handover takes less. */
+/** A stopped server is started again once another has failed, or if it is needed for this long. A handover takes less. */
 const UNSAFE_MS = 5_000;
 /** For this long, a moved server that does not respond yet counts as starting. */
 const START_MS = 15_000;
@@ -38,6 +37,7 @@ export interface MoveRunParts {
   readonly nodes: Pick<NodeRecords, "get" | "update">;
   readonly joining: Pick<Joining, "revoke">;
   readonly regulator: Pick<RegulatorLink, "name" | "drain" | "endDrain">;
+  readonly gate: Pick<DisruptionGate, "obstacleTo" | "causeOf">;
   readonly jobs: JobRunner;
   readonly memory: MemoryPart<"moves", "membership" | "convictions">;
 }
@@ -65,7 +65,7 @@ export class MoveRun {
 
   get status(): Status {
     const { state, detail } = this.job;
-    if (state === "running") return { ...working(detail), ...this.#holdUp };
+    if (state === "running") return { state: "working", ...this.#holdUp, detail };
     return { state: state === "stopped" ? "cancelled" : state, detail };
   }
 
@@ -153,18 +153,14 @@ export class MoveRun {
   }
 
   #obstacleTo(move: StoredMove, { ready }: Observed): string | undefined {
-    const { registry, membership } = this.#parts;
+    const { registry, membership, gate } = this.#parts;
     if (registry.node(move.to)?.state !== "up")
       return this.#block(move.to, `${move.to}, which is to run ${move.server}, is not up.`);
-    const obstacle = moveObstacle(move, { placement: membership.placement, ready, mayLoseLogs: this.job.force });
-    if (obstacle) return this.#block(undefined, `${obstacle.sentence} ${obstacle.remedy}`);
-    if (!keepsState(move.component)) return undefined;
-    const group = membership.placement.flatMap(({ server, component }) =>
-      component === move.component ? (registry.server(server) ?? []) : [],
-    );
-    const obstacleIn = move.component === "state-master" ? historyObstacle : replicaHistoryObstacle;
-    const ofHistory = obstacleIn(group, [move.server], group.length);
-    return ofHistory && `The move waits: ${ofHistory}.`;
+    const wait = gate.obstacleTo([move.server], "rebuild");
+    if (wait?.state === "blocked") this.#holdUp ??= wait;
+    if (wait) return `The move of ${move.server} waits: ${wait.detail}.`;
+    const loss = logsObstacle(move, { placement: membership.placement, ready, mayLoseLogs: this.job.force });
+    return loss && this.#block(undefined, `${loss.sentence} ${loss.remedy}`);
   }
 
   #begin(move: StoredMove, seen: Observed): string {
@@ -184,11 +180,12 @@ export class MoveRun {
   }
 
   #stop(move: StoredMove, seen: Observed): string | undefined {
-    const { registry, membership } = this.#parts;
+    const { registry, membership, gate } = this.#parts;
     const obstacle = this.#obstacleTo(move, seen);
     if (obstacle === undefined || this.#safeAtMs === undefined) this.#safeAtMs = seen.nowMs;
     if (obstacle !== undefined) {
-      if (seen.nowMs - this.#safeAtMs > UNSAFE_MS) this.#rollBack(move);
+      const hasFailed = gate.obstacleTo([move.server], "rebuild")?.state === "blocked";
+      if (hasFailed || seen.nowMs - this.#safeAtMs > UNSAFE_MS) this.#rollBack(move);
       return obstacle;
     }
     if (membership.find(move.server)?.ended === undefined)

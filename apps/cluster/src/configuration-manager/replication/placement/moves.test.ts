@@ -115,12 +115,12 @@ describe("removing a running node", () => {
     await world.stepUntil(moving, "stopping");
     world.membership.end(moving, "stopped");
     world.unready.add(other);
-    await world.steps(12);
+    await world.steps(1);
     expect([world.stopped, world.membership.nodeOf(moving)]).toEqual([[], "c"]);
     await world.steps(1, 180_000);
     expect(world.moves.job).toMatchObject({
       state: "failed",
-      detail: expect.stringContaining(`${other} is not ready`),
+      detail: expect.stringContaining(`${other} does not respond`),
     });
     expect([world.incidents, world.nodes.get("c")?.state]).toEqual([["The removal of c failed"], "active"]);
   });
