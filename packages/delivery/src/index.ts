@@ -8,6 +8,7 @@ export {
   plainMessage,
 } from "./chat/messengers.ts";
 export { sendToMessenger } from "./chat/send-to-messenger.ts";
+export { DeliveryLoop } from "./delivery-loop.ts";
 export { addressHint, replyCode, shownAddress, withoutToken } from "./disclosure.ts";
 export { isTemporary, reasonIn, sendJson, TOO_MANY_REQUESTS } from "./http/send-json.ts";
 export type { Layout } from "./layout.ts";

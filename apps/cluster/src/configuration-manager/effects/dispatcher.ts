@@ -1,7 +1,6 @@
 /**
- * Delivers the effects of one name: reads those that are due, attempts them, and records the outcomes. Each name has a dispatcher of its
- * own, so that a dead destination delays no other. A slow attempt goes on in the background, so that one recipient delays no
- * other. It makes no request while nothing is due.
+ * The effects' side of the delivery loop. Each name has a dispatcher of its own, so that a dead destination delays no other. It
+ * makes no request while nothing is due.
  */
 import {
   OUTBOX_BATCH_MAX,
@@ -11,25 +10,23 @@ import {
   type OutboxOutput,
   type OutboxProgress,
 } from "@redoubt/application/internal";
-import { EFFECT_RETRIES, retryDelayMs, SLOW_MS } from "@redoubt/delivery";
+import { DeliveryLoop, EFFECT_RETRIES, retryDelayMs, SLOW_MS } from "@redoubt/delivery";
+import { tryOr } from "../../adapters/try-or.ts";
 import { messageOf } from "../../archive/file-errors.ts";
 import type { DeliveryOutcome } from "./deliver.ts";
 import type { CallOutbox } from "./system-requests.ts";
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
-const HOUR_MS = 60 * MINUTE_MS;
 /** Deliveries that are offered to the pacer at a time. An attempt that is slow goes on in the background. */
 const CONCURRENCY = 8;
 /** Attempts of one effect that may go on in the background; beyond that, its other deliveries wait. @limit Rate limits */
 const BACKGROUND_ATTEMPTS_MAX = 64;
-/** An attempt that has been in the background for this long opens an incident. */
-const STALLED_MS = 55 * SECOND_MS;
+/** An attempt that has had no answer for this long opens an incident. */
+const STALLED_MS = MINUTE_MS;
 /** The pause of a delivery whose recipient already has a stalled attempt. */
 const POSTPONED_MS = MINUTE_MS;
-/** Timers do not follow the wall clock, and cannot wait for months. */
-const SLEEP_MS_MAX = HOUR_MS;
-const UNAVAILABLE_MS_MAX = 30 * SECOND_MS;
+const DEFERRED_MS_MAX = 30 * SECOND_MS;
 
 export interface OutboxCounts {
   readonly pending: number;
@@ -52,28 +49,37 @@ export interface DispatcherParts {
 
 export type AttemptResults = Omit<OutboxInput<"$outbox-record">, "nonce">;
 
-interface BackgroundAttempt {
-  readonly effect: OutboxEffect;
+interface OpenAttempt {
+  readonly id: string;
   readonly recipient: string | undefined;
   isStalled: boolean;
-  outcome?: DeliveryOutcome;
+}
+
+interface Result {
+  readonly effect: OutboxEffect;
+  readonly isSent?: boolean;
+  readonly progress?: OutboxProgress;
+  /** How long the pacer has asked it to wait. Such a delivery stays in the outbox as it is. */
+  readonly deferredMs?: number | undefined;
 }
 
 export class Dispatcher {
   readonly #parts: DispatcherParts;
-  #isWanted = false;
-  #isRunning = false;
-  #running: Promise<void> | undefined;
-  #isPaused = false;
-  #isClosed = false;
-  #timer: NodeJS.Timeout | undefined;
-  /** Kept while the outbox is unavailable, so that nothing is sent again for that reason. */
-  #unrecorded: AttemptResults | undefined;
-  /** By the effect's id. An attempt stays here until its outcome is about to be recorded. */
-  readonly #background = new Map<string, BackgroundAttempt>();
-  /** How long the pacer asked the last deferred delivery to wait. Such a delivery stays in the outbox as it is. */
-  #deferredMs: number | undefined;
-  #failures = 0;
+  readonly #open = new Set<OpenAttempt>();
+  readonly loop = new DeliveryLoop<OutboxEffect, Result>({
+    takeDue: () => this.#readDue(),
+    attempt: (effect) => this.#attempt(effect),
+    record: (results) => this.#record(results),
+    onProblem: (error) => {
+      this.problem = error === undefined ? null : messageOf(error);
+    },
+    batch: {
+      waitMs: SLOW_MS,
+      concurrency: CONCURRENCY,
+      resultsMax: OUTBOX_BATCH_MAX,
+      backgroundMax: BACKGROUND_ATTEMPTS_MAX,
+    },
+  });
   /** Null before the first reading. */
   counts: OutboxCounts | null = null;
   /** Why the outbox could not be read or written; null when it could. */
@@ -85,58 +91,14 @@ export class Dispatcher {
     this.#parts = parts;
   }
 
-  /** Something may be due. */
-  wake(): void {
-    this.#isWanted = true;
-    if (!this.#isRunning) this.#running = this.#run();
-  }
-
-  /** Resolves when the deliveries under way are recorded or have moved to the background. No other begins until {@link resume}. */
-  async pause(): Promise<void> {
-    this.#isPaused = true;
-    await this.#running;
-  }
-
-  /** It still has to be woken. */
-  resume(): void {
-    this.#isPaused = false;
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    clearTimeout(this.#timer);
-  }
-
   /** Records the counts from any read of the outbox. */
   noteCounts({ pending, failed }: OutboxCounts): void {
     this.counts = { pending, failed };
     this.#parts.onCounts(this.counts);
   }
 
-  async #run(): Promise<void> {
-    this.#isRunning = true;
-    while (this.#isWanted && !this.#isClosed) {
-      this.#isWanted = false;
-      clearTimeout(this.#timer);
-      try {
-        await this.#step();
-        this.problem = null;
-        this.#failures = 0;
-      } catch (error) {
-        this.problem = messageOf(error);
-        this.#wakeIn(Math.min(UNAVAILABLE_MS_MAX, 250 * 2 ** this.#failures++));
-      }
-    }
-    this.#isRunning = false;
-  }
-
-  async #step(): Promise<void> {
+  async #readDue(): Promise<readonly OutboxEffect[] | number | undefined> {
     const { name, outbox } = this.#parts;
-    this.#unrecorded ??= this.#takeFinished();
-    if (this.#unrecorded) await outbox("$outbox-record", this.#unrecorded);
-    this.#unrecorded = undefined;
-    if (this.#isPaused) return;
-    if ([...this.#background.values()].some(({ outcome }) => outcome)) this.#isWanted = true;
     const page = await outbox("$outbox-list", { name, state: "pending" });
     this.noteCounts(page);
     const times = page.entries.map(({ error, emittedAt, due }) => (error === null ? due : emittedAt));
@@ -144,116 +106,61 @@ export class Dispatcher {
     const entries = await this.#idleEntries(page);
     const now = Date.now();
     const ids = entries.filter(({ due }) => due <= now).map(({ id }) => id);
-    if (ids.length > 0) {
-      const { effects } = await outbox("$outbox-read", { ids });
-      const results = await this.#attemptAll(effects);
-      const deferredMs = this.#deferredMs;
-      this.#deferredMs = undefined;
-      if (results.remove.length + results.update.length > 0) this.#unrecorded = results;
-      this.#report(results, effects);
-      if (this.#unrecorded || deferredMs === undefined) this.#isWanted = true;
-      else this.#wakeIn(Math.min(UNAVAILABLE_MS_MAX, deferredMs));
-    } else if (entries[0]) this.#wakeIn(Math.min(SLEEP_MS_MAX, entries[0].due - now));
+    return ids.length > 0 ? (await outbox("$outbox-read", { ids })).effects : entries[0] && entries[0].due - now;
   }
 
-  /** The earliest entries that have no attempt in the background. */
+  /** The earliest entries that have no attempt under way. */
   async #idleEntries(first: OutboxOutput<"$outbox-list">): Promise<OutboxOutput<"$outbox-list">["entries"]> {
     const { name, outbox } = this.#parts;
     for (let page = first; ; ) {
-      const entries = page.entries.filter(({ id }) => !this.#background.has(id));
+      const entries = page.entries.filter(({ id }) => !this.loop.underWay.has(id));
       if (entries.length > 0 || page.next === null) return entries;
       page = await outbox("$outbox-list", { name, state: "pending", after: page.next });
     }
   }
 
-  /** The outcomes of attempts that have finished in the background, as far as one request can record them. */
-  #takeFinished(): AttemptResults | undefined {
-    const finished = [...this.#background.values()].filter(({ outcome }) => outcome).slice(0, OUTBOX_BATCH_MAX);
-    if (finished.length === 0) return undefined;
-    const results: AttemptResults = { remove: [], update: [] };
-    for (const { effect, outcome } of finished) {
-      this.#background.delete(effect.id);
-      if (outcome) addOutcome(results, effect, outcome);
-    }
-    if (![...this.#background.values()].some(({ isStalled }) => isStalled)) this.#parts.onStalled(null);
-    this.#report(
-      results,
-      finished.map(({ effect }) => effect),
-    );
-    return results;
-  }
-
-  #report({ remove, update }: AttemptResults, effects: readonly OutboxEffect[]): void {
-    const masked = update.map((progress) => {
-      const effect = effects.find(({ id }) => id === progress.id);
-      return { ...progress, error: effect && progress.error ? this.#parts.mask(progress.error, effect) : null };
-    });
-    this.#parts.onAttempted({ remove, update: masked });
-  }
-
-  async #attemptAll(effects: readonly OutboxEffect[]): Promise<AttemptResults> {
-    const results: AttemptResults = { remove: [], update: [] };
-    const queue = effects.values();
-    const work = async (): Promise<void> => {
-      for (const effect of queue) {
-        if (this.#isClosed) return;
-        const recipient = this.#parts.recipientOf(effect);
-        if (this.#isWaitingFor(recipient)) results.update.push(postponed(effect));
-        else {
-          const outcome = await this.#attempt({ effect, recipient, isStalled: false });
-          if (outcome?.kind === "retry" && outcome.isDeferred) this.#deferredMs = outcome.afterMs;
-          if (outcome) addOutcome(results, effect, outcome);
-        }
-      }
+  async #attempt(effect: OutboxEffect): Promise<Result> {
+    const { deliver, recipientOf, mask, onStalled } = this.#parts;
+    const attempt = { id: effect.id, recipient: tryOr(() => recipientOf(effect), undefined), isStalled: false };
+    if (this.#isWaitingFor(attempt.recipient)) return { effect, progress: postponed(effect) };
+    const stall = (): void => {
+      attempt.isStalled = true;
+      const to = attempt.recipient === undefined ? "its destination" : mask(attempt.recipient, effect);
+      if (!this.loop.isClosed) onStalled(`Delivery ${effect.id} to ${to} has had no answer for a minute.`);
     };
-    await Promise.all(Array.from({ length: CONCURRENCY }, work));
-    return results;
+    const timer = setTimeout(stall, STALLED_MS).unref();
+    this.#open.add(attempt);
+    const outcome = await deliver(effect).catch(
+      (error): DeliveryOutcome => ({ kind: "retry", reply: messageOf(error) }),
+    );
+    clearTimeout(timer);
+    this.#open.delete(attempt);
+    const wasSlow = attempt.isStalled || this.loop.isInBackground(effect.id);
+    if (wasSlow && !this.loop.isClosed && ![...this.#open].some(({ isStalled }) => isStalled)) onStalled(null);
+    if (outcome.kind === "sent") return { effect, isSent: true };
+    if (outcome.kind === "retry" && outcome.isDeferred) return { effect, deferredMs: outcome.afterMs };
+    return { effect, progress: afterFailure(effect, outcome) };
   }
 
   /** One recipient gets only a part of the background. */
   #isWaitingFor(recipient: string | undefined): boolean {
     if (recipient === undefined) return false;
-    const open = [...this.#background.values()].filter((each) => each.recipient === recipient && !each.outcome);
-    return open.length >= CONCURRENCY || open.some(({ isStalled }) => isStalled);
+    const slow = [...this.#open].filter((each) => each.recipient === recipient && this.loop.isInBackground(each.id));
+    return slow.length >= CONCURRENCY || slow.some(({ isStalled }) => isStalled);
   }
 
-  /** Undefined if the attempt goes on in the background. */
-  async #attempt(attempt: BackgroundAttempt): Promise<DeliveryOutcome | undefined> {
-    const { effect, recipient } = attempt;
-    const running = this.#parts
-      .deliver(effect)
-      .catch((error: unknown): DeliveryOutcome => ({ kind: "retry", reply: messageOf(error) }));
-    const early = await within(SLOW_MS, running);
-    if (early || this.#background.size >= BACKGROUND_ATTEMPTS_MAX) return running;
-    this.#background.set(effect.id, attempt);
-    void within(STALLED_MS, running).then(async (outcome) => {
-      attempt.isStalled = !outcome;
-      if (!outcome && !this.#isClosed) {
-        const to = recipient === undefined ? "its destination" : this.#parts.mask(recipient, effect);
-        this.#parts.onStalled(`Delivery ${effect.id} to ${to} has had no answer for a minute.`);
-      }
-      attempt.outcome = await running;
-      this.wake();
-    });
+  async #record(results: readonly Result[]): Promise<number | undefined> {
+    const { outbox, mask, onAttempted } = this.#parts;
+    const remove = results.filter(({ isSent }) => isSent).map(({ effect }) => effect.id);
+    const update = results.flatMap(({ progress }) => progress ?? []);
+    if (remove.length + update.length === 0) return Math.min(DEFERRED_MS_MAX, results.at(-1)?.deferredMs ?? 0);
+    await outbox("$outbox-record", { remove, update });
+    const masked = results.flatMap(({ effect, progress }) =>
+      progress ? { ...progress, error: progress.error ? mask(progress.error, effect) : null } : [],
+    );
+    onAttempted({ remove, update: masked });
     return undefined;
   }
-
-  #wakeIn(ms: number): void {
-    if (!this.#isClosed) this.#timer = setTimeout(() => this.wake(), ms);
-  }
-}
-
-/** Undefined if the work takes longer. */
-function within<Value>(ms: number, work: Promise<Value>): Promise<Value | undefined> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(undefined), ms).unref();
-    void work.then(resolve).then(() => clearTimeout(timer));
-  });
-}
-
-function addOutcome({ remove, update }: AttemptResults, effect: OutboxEffect, outcome: DeliveryOutcome): void {
-  if (outcome.kind === "sent") remove.push(effect.id);
-  else if (outcome.kind === "failed" || !outcome.isDeferred) update.push(afterFailure(effect, outcome));
 }
 
 /** This does not count as an attempt. */

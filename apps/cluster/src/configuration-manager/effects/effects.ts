@@ -100,15 +100,15 @@ export class Effects {
 
   close(): void {
     this.#isOpen = false;
-    for (const { dispatcher } of this.#known.values()) dispatcher.close();
+    for (const { dispatcher } of this.#known.values()) dispatcher.loop.close();
   }
 
   /** A repair may drop effects, so none may be delivered from an earlier read. Resolves with the function that resumes. */
   async pause(): Promise<() => void> {
     const dispatchers = [...this.#known.values()].map(({ dispatcher }) => dispatcher);
-    await Promise.all(dispatchers.map((dispatcher) => dispatcher.pause()));
+    await Promise.all(dispatchers.map((dispatcher) => dispatcher.loop.pause()));
     return () => {
-      for (const dispatcher of dispatchers) dispatcher.resume();
+      for (const dispatcher of dispatchers) dispatcher.loop.resume();
       this.#wake(this.#known.keys());
     };
   }
@@ -193,7 +193,9 @@ export class Effects {
   async resolve(name: string, id: string, resolution: Resolution): Promise<void> {
     const { contract, dispatcher } = this.#find(name, "call");
     const parts = { outbox: this.requests.outbox, destinations: this.#destinations };
-    await resolveCall(parts, contract.call, await this.#entry(name, id), resolution).finally(() => dispatcher.wake());
+    await resolveCall(parts, contract.call, await this.#entry(name, id), resolution).finally(() =>
+      dispatcher.loop.wake(),
+    );
   }
 
   /** The application waits for a call's outcome, so a call that has none yet stays until its follow-up has the failure. */
@@ -268,7 +270,7 @@ export class Effects {
       await this.#page(name, "failed");
       return { count, isComplete: others === 0, ...(unwanted > 0 && { unknown: unwanted }) };
     } finally {
-      dispatcher.wake();
+      dispatcher.loop.wake();
     }
   }
 
@@ -357,7 +359,7 @@ export class Effects {
 
   #wake(names: Iterable<string>): void {
     // A version without effects has no outbox operations.
-    if (this.#declared.size > 0) for (const name of names) this.#known.get(name)?.dispatcher.wake();
+    if (this.#declared.size > 0) for (const name of names) this.#known.get(name)?.dispatcher.loop.wake();
   }
 }
 

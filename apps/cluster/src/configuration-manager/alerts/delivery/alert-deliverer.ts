@@ -1,6 +1,6 @@
-/** Drains the alert outbox: claims due deliveries, sends them, and records the receiving server's response. */
+/** The alerts' side of the delivery loop: claims due deliveries, sends them, and records the receiving server's response. */
 import { type ClaimedDelivery, type DeliveryOutcome, NOT_RETRIED } from "@redoubt/database";
-import { ALERT_RETRIES, type Outcome, replyCode, retryDelayMs } from "@redoubt/delivery";
+import { ALERT_RETRIES, DeliveryLoop, type Outcome, replyCode, retryDelayMs } from "@redoubt/delivery";
 import type { FeedEvent, FeedSeverity } from "@redoubt/shared";
 import { messageOf } from "../../../archive/file-errors.ts";
 import { withTimeout } from "../../../runtime/async/promises.ts";
@@ -33,8 +33,8 @@ export interface AlertedIncident {
   readonly stage: "opened" | "worse" | "over";
   readonly severity: FeedSeverity;
   readonly title: string;
-  /** Of its requests or occurrences. Absent in messages that an earlier release queued. */
-  readonly count?: number;
+  /** Of its requests or occurrences. */
+  readonly count: number;
   /** The action required of the reader, if any. */
   readonly asks: string | null;
   /** The console page. */
@@ -67,15 +67,14 @@ const claimEnd = (): Date => new Date(Date.now() + CLAIM_MS);
 export class AlertDeliverer {
   readonly #parts: DelivererParts;
   readonly #name = `manager-${process.pid}`;
-  /** Sends in progress, by delivery ID. */
-  readonly #sending = new Map<string, Promise<void>>();
+  readonly #loop = new DeliveryLoop<ClaimedDelivery>({
+    takeDue: () => this.#claim(),
+    attempt: async (delivery) => void (await this.#deliver(delivery).catch((error: unknown) => this.#waits(error))),
+    onProblem: (error) => error !== undefined && this.#waits(error),
+  });
   /** XMPP subscriptions that count as healthy unless a message bounces before the timer ends. */
   readonly #unconfirmed = new Map<string, NodeJS.Timeout>();
   #keeping: NodeJS.Timeout | undefined;
-  #timer: NodeJS.Timeout | undefined;
-  #isWorking = false;
-  #again = false;
-  #closed = false;
 
   constructor(parts: DelivererParts) {
     this.#parts = parts;
@@ -88,9 +87,8 @@ export class AlertDeliverer {
 
   /** Stops sending. Resolves when the sends in progress are recorded, or after a timeout. */
   async close(): Promise<void> {
-    this.#closed = true;
-    clearTimeout(this.#timer);
-    await withTimeout(Promise.all(this.#sending.values()), END_MS, []);
+    this.#loop.close();
+    await withTimeout(Promise.all(this.#loop.underWay.values()), END_MS, []);
     clearInterval(this.#keeping);
     for (const timer of this.#unconfirmed.values()) clearTimeout(timer);
   }
@@ -98,7 +96,7 @@ export class AlertDeliverer {
   /** Records a failed attempt for an XMPP message that counted as sent but then bounced. */
   async bounced(deliveryId: string, attempt: Outcome): Promise<void> {
     try {
-      await this.#sending.get(deliveryId);
+      await this.#loop.underWay.get(deliveryId);
       const delivery = await this.#parts.database.persistently((store) =>
         store.outbox.reclaim(deliveryId, "xmpp", this.#name, claimEnd()),
       );
@@ -112,54 +110,24 @@ export class AlertDeliverer {
 
   /** Signals that there is something to send. */
   wake(): void {
-    if (this.#isWorking) this.#again = true;
-    else void this.#work();
+    this.#loop.wake();
   }
 
-  async #work(): Promise<void> {
-    if (this.#closed) return;
-    clearTimeout(this.#timer);
-    this.#isWorking = true;
-    let nextAt = Date.now() + POLL_MS;
-    try {
-      for (let count = 1; count > 0 && !this.#closed; ) {
-        this.#again = false;
-        count = await this.#sendDue();
-      }
-      const due = await this.#parts.database.persistently((store) => store.outbox.nextDue());
-      if (due !== null) nextAt = Math.min(nextAt, due.getTime());
-    } catch (error) {
-      this.#waits(error);
-    } finally {
-      this.#isWorking = false;
-    }
-    if (this.#closed) return;
-    this.#timer = setTimeout(() => void this.#work(), this.#again ? 0 : Math.max(100, nextAt - Date.now()));
-  }
-
-  /** Starts the due sends concurrently, so that one slow server does not delay other messages. */
-  async #sendDue(): Promise<number> {
-    const capacity = SENDING_MAX - this.#sending.size;
-    if (capacity <= 0) return 0;
-    const now = new Date();
-    const claimed = await this.#parts.database.persistently((store) =>
-      store.outbox.claim(this.#name, capacity, now, claimEnd()),
+  /** The due deliveries, or the time until the next one. */
+  async #claim(): Promise<ClaimedDelivery[] | number> {
+    const { database } = this.#parts;
+    const capacity = SENDING_MAX - this.#loop.underWay.size;
+    if (capacity <= 0) return POLL_MS;
+    const claimed = await database.persistently(({ outbox }) =>
+      outbox.claim(this.#name, capacity, new Date(), claimEnd()),
     );
-    for (const delivery of claimed) {
-      if (this.#sending.has(delivery.id)) continue;
-      const sending = this.#deliver(delivery)
-        .catch((error: unknown) => this.#waits(error))
-        .finally(() => {
-          this.#sending.delete(delivery.id);
-          this.wake();
-        });
-      this.#sending.set(delivery.id, sending);
-    }
-    return claimed.length;
+    if (claimed.length > 0) return claimed;
+    const due = await database.persistently(({ outbox }) => outbox.nextDue());
+    return due === null ? POLL_MS : Math.min(POLL_MS, Math.max(100, due.getTime() - Date.now()));
   }
 
   async #keepClaims(): Promise<void> {
-    const ids = [...this.#sending.keys()];
+    const ids = [...this.#loop.underWay.keys()];
     if (ids.length === 0) return;
     await this.#parts.database
       .persistently((store) => store.outbox.keep(this.#name, ids, claimEnd()))
@@ -167,7 +135,8 @@ export class AlertDeliverer {
   }
 
   #waits(error: unknown): void {
-    if (!this.#closed) this.#parts.log.warn({ error: messageOf(error) }, "the alert outbox is unavailable; retrying");
+    if (!this.#loop.isClosed)
+      this.#parts.log.warn({ error: messageOf(error) }, "the alert outbox is unavailable; retrying");
   }
 
   #deliver(delivery: ClaimedDelivery): Promise<void> {
@@ -217,7 +186,7 @@ export class AlertDeliverer {
 
   /** Otherwise every retry would close the incident about the channel, and every bounce would open a new one. */
   #confirmLater(subscriptionId: string): void {
-    if (this.#closed || this.#unconfirmed.has(subscriptionId)) return;
+    if (this.#loop.isClosed || this.#unconfirmed.has(subscriptionId)) return;
     const confirm = (): void => {
       this.#unconfirmed.delete(subscriptionId);
       this.#parts.channels.succeeded(subscriptionId).then(
