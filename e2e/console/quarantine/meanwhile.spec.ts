@@ -67,7 +67,7 @@ test("@long a decision leaves out later arrivals, and revoked senders unless the
 test("@long a rule that has changed since it was shown is not enforced or removed", async ({ cluster }) => {
   const { rules } = cluster.api;
   const file = await rules.export.query();
-  const { previewId } = await rules.import.mutate({ file, prune: true, dryRun: true, withPreviewId: true });
+  const { previewId } = await rules.import.mutate({ file, prune: true, dryRun: true });
   const rule = { name: "added-meanwhile", expression: "inputSize > 99999", action: "count" } as const;
   const { name, revision } = await rules.save.mutate({ rule });
   await expect(rules.import.mutate({ file, prune: true, previewId })).rejects.toThrow("changed since the preview");

@@ -75,7 +75,12 @@ const ROWS = {
       purpose: "event",
       dedupeKey: "d",
       subject: subjectLine,
-      message: { subject: subjectLine, text: `${title}.\nCheck it.`, event },
+      message: {
+        subject: subjectLine,
+        text: `${title}.\nCheck it.`,
+        event,
+        incident: { severity: "warning", asks: "Check it." },
+      },
       state: "queued",
       attempts: 0,
       attemptLog: [],
@@ -85,14 +90,14 @@ const ROWS = {
   ],
 };
 
-test("an upgrade removes failing channels' addresses and replies, and nothing else", {
+test("an upgrade removes failing channels' addresses and replies, and notes what alerts have reported", {
   timeout: startTimeoutMs,
 }, async () => {
   const [url, earlier] = [await postgres.emptyDatabase(), await mkdtemp(join(tmpdir(), "redoubt-migrations-"))];
   onTestFinished(() => rm(earlier, { recursive: true }));
   await cp(migrationsDirectory("manager"), earlier, {
     recursive: true,
-    filter: (path) => !path.includes("_alert_records"),
+    filter: (path) => !/_alert_(records|basis)/.test(path),
   });
   await migrateDeploy(url, earlier);
   for (const [table, rows] of Object.entries(ROWS))
@@ -113,7 +118,10 @@ test("an upgrade removes failing channels' addresses and replies, and nothing el
     Incident: [{ title: CLEAN }],
     ClusterSetting: [{ value: [{ about: "subscription" }, { about: null }] }],
     AlertDelivery: [
-      { subject: "[warning] Alerts do not reach a subscription", message: { text: `${CLEAN}\nCheck it.` } },
+      {
+        subject: "[warning] Alerts do not reach a subscription",
+        message: { text: `${CLEAN}\nCheck it.`, basis: { told: { severity: "warning", asks: true } } },
+      },
     ],
   });
 });

@@ -246,11 +246,7 @@ function registerFiles(rule: Command): void {
   ).action(async (path: string, options: ChangeOptions & { prune?: boolean; dryRun?: boolean; preview?: string }) => {
     const { data, json, prune, dryRun, reason, skipBacktest } = options;
     const order = { file: readRuleFile(path), prune, dryRun, reason, skipBacktest };
-    const outcome = await apiOf(data).rules.import.mutate({
-      ...order,
-      withPreviewId: true,
-      previewId: options.preview,
-    });
+    const outcome = await apiOf(data).rules.import.mutate({ ...order, previewId: options.preview });
     if (json) return printJson(outcome);
     const { shadowed, previewId, ...changes } = outcome;
     if (dryRun) print("nothing was changed (dry run)");

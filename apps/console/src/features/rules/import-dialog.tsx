@@ -38,7 +38,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
       const file = parseJsonFile(new Uint8Array(await chosen.arrayBuffer())) as NonNullable<typeof order>["file"];
       if (new Blob([JSON.stringify(file)]).size > bytesMax)
         setProblem(`Expected at most ${bytesMax / 1024} KiB of rules.`);
-      else preview.mutate({ file, prune, dryRun: true, withPreviewId: true });
+      else preview.mutate({ file, prune, dryRun: true });
     } catch (error) {
       setProblem(`The file is not JSON: ${(error as Error).message}`);
     }

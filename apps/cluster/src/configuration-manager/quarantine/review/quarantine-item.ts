@@ -111,8 +111,6 @@ export async function quarantineItem(
       receivedAt: receivedAtOf(row),
       sizeBytes: Buffer.byteLength(text),
       contentType: "application/json",
-      idempotencyKey: null,
-      sequence: null,
     },
     did: {
       executionServer: evidence.executionServer === "" ? null : evidence.executionServer,
@@ -214,8 +212,6 @@ async function confidenceOf(
   return {
     executionServerFailures: failures,
     executionServerState: view?.state ?? "unknown",
-    overloaded: null,
-    intrusionAlerts: null,
     acceptedElsewhere,
     sentence: diagnosis || !blamed ? [title, ...proof].join(" ") : sentence,
   };

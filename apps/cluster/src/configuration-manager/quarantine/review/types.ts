@@ -252,10 +252,6 @@ export interface QuarantineItem extends QuarantineSummary {
     receivedAt: string;
     sizeBytes: number;
     contentType: string;
-    /** @deprecated Always null. */
-    idempotencyKey: string | null;
-    /** @deprecated Always null. */
-    sequence: number | null;
   };
   /** Block 3: what the execution did. */
   did: {
@@ -270,10 +266,6 @@ export interface QuarantineItem extends QuarantineSummary {
   confidence: {
     executionServerFailures: number;
     executionServerState: string;
-    /** @deprecated Always null. */
-    overloaded: boolean | null;
-    /** @deprecated Always null. */
-    intrusionAlerts: number | null;
     acceptedElsewhere: boolean | null;
     sentence: string;
   };

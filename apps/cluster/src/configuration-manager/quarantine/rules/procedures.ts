@@ -17,8 +17,6 @@ const importInput = options.extend({
   file: ruleFileSchema,
   prune: z.boolean().default(false),
   dryRun: z.boolean().default(false),
-  /** Adds `previewId` to the answer of a dry run. Older clients expect only lists there. */
-  withPreviewId: z.boolean().optional(),
   previewId: identifierInput.optional(),
 });
 const backtestInput = z.object({ name: ruleNameSchema.optional(), expression, rate });

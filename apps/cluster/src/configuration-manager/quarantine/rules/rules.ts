@@ -62,7 +62,6 @@ interface Seen {
 }
 
 interface Previewed {
-  readonly withPreviewId?: boolean | undefined;
   readonly previewId?: string | undefined;
 }
 
@@ -179,7 +178,7 @@ export class Rules {
     };
     if (dryRun) {
       const { outcome, previewId } = previewOf(await this.#parts.database.answering((store) => store.rules.list()));
-      return change.withPreviewId ? { ...outcome, previewId } : outcome;
+      return { ...outcome, previewId };
     }
     const { outcome } = await this.#edit(author, (rows) => {
       if (change.previewId !== undefined) checkPreview(change.previewId, previewOf(rows).previewId);

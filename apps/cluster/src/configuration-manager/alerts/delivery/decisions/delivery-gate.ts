@@ -117,9 +117,7 @@ export class DeliveryGate {
   #repeat({ message: { basis }, subscriber, row, group }: Present): Decision {
     if (row.acknowledgedAt !== null || row.closedAt !== null) return drop("the incident is acknowledged or resolved");
     const leads = repeatable(group, this.#parts.silence).map(findingKey);
-    return subscriber.repeatMinutes > 0 && leads.includes(basis?.lead ?? leads[0] ?? "")
-      ? { action: "send" }
-      : UNWANTED;
+    return subscriber.repeatMinutes > 0 && leads.includes(basis?.lead ?? "") ? { action: "send" } : UNWANTED;
   }
 
   #news(present: Present): Decision {

@@ -74,11 +74,6 @@ export const isSent = ({ state }: IncidentDelivery): boolean => state === "sent"
 export const isSettled = (delivery: IncidentDelivery): boolean =>
   isSent(delivery) || (delivery.state === "failed" && !delivery.lastReply?.startsWith(NOT_RETRIED));
 
-/** What these messages have reported. A repeat, and a message of an earlier release, have only their severity. */
+/** What these messages have reported. A repeat and a resolution add nothing to that. */
 export const toldBy = (deliveries: readonly IncidentDelivery[]): Told | null =>
-  toldOfAll(
-    deliveries.map((delivery) => {
-      const { severity, asks } = incidentOf(delivery);
-      return (delivery.basis as Basis | null)?.told ?? { severity, asks: asks !== null };
-    }),
-  );
+  toldOfAll(deliveries.flatMap(({ basis }) => (basis as Basis | null)?.told ?? []));
