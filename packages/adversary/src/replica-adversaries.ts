@@ -233,9 +233,7 @@ export const corruptCopies: ReplicaAdversaryFactory = (tools) => ({
   id: "B6",
   title: "a replica with corrupt copies",
   bendMessage: (_to, message) =>
-    message.kind === "checksums" && message.end?.checksum
-      ? [{ ...message, end: { ...message.end, checksum: otherDigest(tools, message.end.checksum) } }]
-      : [message],
+    message.kind === "checksums" ? [{ ...message, checksum: otherDigest(tools, message.checksum) }] : [message],
 });
 
 /** Sends false values and tips to execution servers and other members. */

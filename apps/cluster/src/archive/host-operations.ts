@@ -47,10 +47,10 @@ export const pauseServers = define(
 /** True if the servers have been paused without a break since they were reported to be. */
 export const resumeServers = define("resume", z.object({ id, round: count }), z.boolean());
 
-/** A page that is not full is the last. Release 0.3.0 neither asks for nor lists the store's files. */
+/** A page that is not full is the last. */
 export const listJournal = define(
   "listJournal",
-  z.object({ id, server, from: count, withStore: z.boolean().optional() }),
+  z.object({ id, server, from: count }),
   z.array(z.object({ name: fileName, size: count, firstRecord: count.nullable() })).max(FILES_PER_PAGE),
 );
 export const readJournal = define("readJournal", z.object({ id, server, name: fileName, offset: count }), piece);
@@ -63,7 +63,7 @@ export const describeDatabase = define(
   z.object({
     migrations: z.array(z.string().regex(/^\w{1,200}$/)).max(MIGRATIONS_MAX),
     tables: z
-      .array(z.object({ name: tableName, rows: count, bytes: count.optional() }))
+      .array(z.object({ name: tableName, rows: count, bytes: count }))
       .max(TABLES_MAX)
       .refine((tables) => new Set(tables.map(({ name }) => name)).size === tables.length, "a table occurs twice"),
   }),

@@ -4,7 +4,6 @@ import { StoredData } from "@redoubt/application/internal";
 import { tryOr } from "../adapters/try-or.ts";
 import { keyDeriver, readUserKeys } from "../traffic-regulator/end-users/user-keys.ts";
 import type { Staff } from "./access/staff/staff.ts";
-import { AdministrationError } from "./api/actor.ts";
 import type { Version } from "./application/repairs/planning/reexecution.ts";
 import { RepairStore } from "./application/repairs/repair-store.ts";
 import { Repairs } from "./application/repairs/repairs.ts";
@@ -17,13 +16,9 @@ import type { BaseParts } from "./links/base-parts.ts";
 import type { Quarantine } from "./quarantine/review/quarantine.ts";
 import type { StoredData as Subjects } from "./stored-data.ts";
 
-/** Execution servers are left out, because a compromised one could block every repair by what it reports. */
-const TRUSTED = ["traffic-regulator", "state-replica", "acceptance-test-server"] as const;
-
-const REVISION_OF_REPAIRS = 1;
 const ERASE_MS = 10_000;
 
-interface Parts extends BaseParts<"server" | "database" | "regulator" | "registry"> {
+interface Parts extends BaseParts<"server" | "database" | "regulator"> {
   readonly jobs: JobRunner;
   readonly staff: Staff;
   readonly applications: ApplicationVersions;
@@ -34,7 +29,7 @@ interface Parts extends BaseParts<"server" | "database" | "regulator" | "registr
 }
 
 export function repairsOf(manager: Parts): Repairs {
-  const { applications, regulator, registry, effects, storedData } = manager;
+  const { applications, regulator, effects, storedData } = manager;
   const { history } = storedData;
   const versions = new Map<string, Version>();
   const load = (hash: string): Version => {
@@ -73,17 +68,6 @@ export function repairsOf(manager: Parts): Repairs {
       },
       versionOf: (hash) => tryOr(() => load(hash), undefined),
       deriveKey: keyDeriver(() => readUserKeys(manager.server.layout.userKey)),
-    },
-    checkServers() {
-      const older = TRUSTED.flatMap((component) => registry.of(component)).find(
-        ({ state, health }) =>
-          state === "up" && health && (health.counters.protocolRevision ?? 0) < REVISION_OF_REPAIRS,
-      );
-      if (older)
-        throw new AdministrationError(
-          "unavailable",
-          `${older.server} runs an older version; finish the upgrade first.`,
-        );
     },
   });
 }

@@ -61,6 +61,9 @@ export function takeServerMessage(manager: Parts, from: { readonly server: Serve
     case "changesDescription":
       manager.state.takeChanges(received);
       return;
+    case "historyRecords":
+      manager.state.history.answer(received.query, received.history);
+      return;
     case "storageEvents":
       manager.storage.take(received.server, received.events);
       manager.marks.take(received.server, received.events);

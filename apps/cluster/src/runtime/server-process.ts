@@ -20,7 +20,6 @@ import {
   type OperationsReport,
   type PeerAddress,
   otherRevisionText,
-  PROTOCOL_REVISION,
   type ServerCondition,
   type ServerHealthMessage,
   type ServerName,
@@ -279,7 +278,7 @@ export class ServerProcess {
       const { server, incarnation } = this.environment;
       const own = part();
       const received = [...this.#received].map(([component, count]) => [`received.${component}`, count] as const);
-      const common = { lagMs, protocolRevision: PROTOCOL_REVISION, trustStamp: this.trustStamp };
+      const common = { lagMs, trustStamp: this.trustStamp };
       const message: ServerHealthMessage = {
         kind: "serverHealth",
         server,

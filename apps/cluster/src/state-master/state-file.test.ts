@@ -197,7 +197,7 @@ test("a lagging master keeps its state until a snapshot is complete, and deletes
   let last = Number.NaN;
   let isInterrupted = false;
   isLost = (message) => {
-    if (message.kind === "snapshotOffer") last = (message.streamed?.parts ?? 0) - 1;
+    if (message.kind === "snapshotOffer") last = message.parts - 1;
     isInterrupted ||= message.kind === "fetchSnapshot" && message.part === last;
     return isInterrupted;
   };

@@ -100,7 +100,7 @@ async function run(basis: ComponentBasis): Promise<void> {
   let rebuild: Rebuild | undefined;
   const fetcher = new RowFetcher(
     () => masters.filter((name) => name !== self),
-    (peer, after) => server.send(peer, { kind: "fetchRows", after, asStored: true }),
+    (peer, after) => server.send(peer, { kind: "fetchRows", after }),
   );
   const database = keepMasterDatabase(basis, () => metadata.databaseChanged());
   const metadata = new MasterMetadata({
@@ -144,8 +144,9 @@ async function run(basis: ComponentBasis): Promise<void> {
     onMessage: (from, message) => {
       if (message.kind === "rows") fetcher.received(from.server, message);
       else if (message.kind === "fetchRows") {
-        const form = message.asStored ? "stored" : "plain";
-        void rowsAfter(database.store(), message.after, form).then((rows) => rows && server.send(from.server, rows));
+        void rowsAfter(database.store(), message.after, "stored").then(
+          (rows) => rows && server.send(from.server, rows),
+        );
       } else if (message.kind === "metadataQuery") {
         const { query } = message;
         void answerMasterQuery(queries, message).then((answer) =>

@@ -14,8 +14,6 @@ import { PLAIN_DIGEST } from "./stored-payload.ts";
 import { SERVER_BLOCK_BITS } from "./write-batch.ts";
 
 const digestTimeoutMs = 600_000;
-/** Masters of data format 15 or older report none. Their heads also hold checksums. */
-const HEAD_LAYOUT = 2;
 
 /**
  * Table → its columns as text, excluding the master's own clock (`updatedAt`) and its compaction progress
@@ -64,7 +62,6 @@ export async function digestTables(client: PrismaClient, from = 0n): Promise<Mas
       return {
         appliedSlot: state?.appliedSlot ?? 0n,
         comparedAfter,
-        headLayout: HEAD_LAYOUT,
         digest: sha256(Object.values(digests).join(" ")),
         tables: digests,
         rows,

@@ -152,8 +152,6 @@ export interface MasterDigest {
   readonly appliedSlot: bigint;
   /** Up to this slot, the digest covers only rows that hold the newest version of an object. */
   readonly comparedAfter: bigint;
-  /** Digests of `ObjectHead` are comparable only between masters with the same layout. */
-  readonly headLayout: number;
   /** 64 hex digits over everything below. */
   readonly digest: string;
   /** 64 hex digits per table, to name where two masters differ. */

@@ -82,18 +82,12 @@ test("a pass that began before the state was restored cannot confirm the number 
   for (const object of ["a/1", "a/2"]) context.state.heads.set(object, head);
   context.applied = 10;
   audit.restored(10);
-  const pass = (since: number, objects: readonly string[]) =>
-    audit.take("state-replica-9", {
-      kind: "checksums",
-      identity: "joiner",
-      pass: since,
-      since,
-      entries: objects.map((object) => ({ object, number: 1, c2: digest(2) })),
-      end: { objects: objects.length, appliedThrough: 10 },
-    });
-  expect(pass(9, ["a/1"])).toBeUndefined();
-  expect(pass(10, ["a/1"])).toBeUndefined();
-  expect(pass(10, ["a/1", "a/2"])).toMatchObject({ identity: "joiner" });
+  const { checksum } = context.state.heads.pack();
+  const pass = (appliedThrough: number, objects: number) =>
+    audit.take("state-replica-9", { kind: "checksums", identity: "joiner", appliedThrough, objects, checksum });
+  expect(pass(9, 2)).toBeUndefined();
+  expect(pass(10, 1)).toBeUndefined();
+  expect(pass(10, 2)).toMatchObject({ identity: "joiner" });
 });
 
 test("heads are the same through growth and through a checkpoint", () => {

@@ -34,6 +34,7 @@ import { AccessLogs } from "./reads/accesses.ts";
 import { DerivedReads } from "./reads/derived-reads.ts";
 import { describeObject, sendRecord } from "./reads/describe.ts";
 import { describeChanges } from "./reads/describe-changes.ts";
+import { sendHistory } from "./reads/history.ts";
 import { receiveFetch, retryFetches, WaitingFetches } from "./reads/fetches.ts";
 import { takeCheckpoint } from "./recovery/checkpoint.ts";
 import { Replaying } from "./recovery/replay.ts";
@@ -284,17 +285,14 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   shadowResult: (replica, step, from, message) => replica.shadows.receive(replica, step, from, message),
   givenState: (replica, _step, _from, message) => replica.shadows.given.add(message),
   ticketKey: (replica, step, from, message) => receiveKey(replica, step, from, message),
-  answerAgain: (replica, step, from, message) => {
-    if (message.round) replica.derivedReads.receive(replica, step, from, message.round);
-    answerAgain(replica, step, message);
-  },
+  answerAgain: (replica, step, _from, message) => answerAgain(replica, step, message),
+  readRound: (replica, step, from, { round }) => replica.derivedReads.receive(replica, step, from, round),
   redesignate: (replica, step, _from, message) => redesignate(replica, step, message),
   stream: receiveStream,
   promise: receivePromise,
   fence: receiveFence,
   // Only a decision stops a change's reports, because a primary's memory is lost when it crashes.
   reported: (replica, step, from, message) => replica.reports.known(message.digests, step.now, from),
-  checksumsDiffer: () => undefined,
   damageNoted: (replica, _step, _from, { through }) => replica.damage.noted(through),
   fetchChanges: sendChanges,
   changes: (replica, step, from, message) => receiveChanges(replica, step, from, message.batches),
@@ -309,6 +307,7 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   fetchRecord: sendRecord,
   describeObject,
   describeChanges,
+  readHistory: sendHistory,
 };
 
 function receive(replica: Replica, step: Step, from: ServerName, message: ToStateReplica): void {
@@ -317,13 +316,8 @@ function receive(replica: Replica, step: Step, from: ServerName, message: ToStat
   handler?.(replica, step, from, message);
 }
 
-function receiveKey(
-  replica: Replica,
-  step: Step,
-  from: ServerName,
-  { regulatorEpoch, key, wantsWork }: TicketKeyMessage,
-): void {
-  replica.keys.add(regulatorEpoch, key, wantsWork);
+function receiveKey(replica: Replica, step: Step, from: ServerName, { regulatorEpoch, key }: TicketKeyMessage): void {
+  replica.keys.add(regulatorEpoch, key);
   if (regulatorEpoch >= replica.regulator.epoch) {
     replica.regulator.server = from;
     replica.regulator.epoch = regulatorEpoch;

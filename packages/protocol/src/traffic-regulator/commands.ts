@@ -3,7 +3,6 @@
  * logs.
  */
 import {
-  fromLegacyQuestion,
   type QuarantineOrderMessage,
   type ReadLogMessage,
   type RegulatorConfigurationMessage,
@@ -44,7 +43,6 @@ import {
 } from "./lifecycle/index.ts";
 import { searchLog } from "./log-search.ts";
 import { reportEvent } from "./logs/index.ts";
-import { answerTo } from "./questions.ts";
 import { effectsOf, planReview, type ReviewPlan } from "./review-plan.ts";
 import type { RegulatorState } from "./state.ts";
 
@@ -67,7 +65,6 @@ export function configure(regulator: RegulatorState, configuration: RegulatorCon
   if (configuration.application?.current !== regulator.wanted?.application?.current)
     for (const turn of regulator.lifecycle.scheduler.takeAll(regulator.step.now)) admit(regulator, turn.request, turn);
   applyConfiguration(regulator, configuration);
-  // Masters of an older release record neither a pause nor a switch.
   const durability = configuration.pausedFor !== undefined || isSwitch ? "synced" : "written";
   if (isNews) append(regulator, { kind: "configuration", configuration }, durability);
   // Requests wait until the manager has the answer.
@@ -114,7 +111,7 @@ export function applyConfiguration(regulator: RegulatorState, configuration: Reg
   startRuns(regulator);
 }
 
-/** The default for messages and journals that predate the allow list. */
+/** The default for journals that predate the allow list. */
 const NOBODY = { principals: [], addresses: [] } as const;
 
 const takeAllowed = (
@@ -210,7 +207,6 @@ export function onReadLog(regulator: RegulatorState, manager: ServerName, messag
     query: message.query,
     entries,
     counts: regulator.logs.counts,
-    ...answerTo(regulator, fromLegacyQuestion(message)),
   });
 }
 

@@ -18,9 +18,8 @@ export function onQuestion(
   });
 }
 
-/** Empty for a question of a later release. */
-export function answerTo(regulator: RegulatorState, question: RegulatorQuestion | undefined): RegulatorAnswer {
-  switch (question?.about) {
+function answerTo(regulator: RegulatorState, question: RegulatorQuestion): RegulatorAnswer {
+  switch (question.about) {
     case "effects":
       return { effects: effectsOf(regulator, planReview(regulator, question.decision)) };
     case "ruleCounts":
@@ -29,7 +28,5 @@ export function answerTo(regulator: RegulatorState, question: RegulatorQuestion 
       return { inputs: { ...readInputs(regulator, question.log, question.after), epoch: regulator.epoch } };
     case "pause":
       return { pause: pauseStatusOf(regulator) };
-    default:
-      return {};
   }
 }

@@ -7,6 +7,7 @@ import {
   type Component,
   componentOf,
   type Decision,
+  type PauseRecord,
   type RegulatorConfigurationMessage,
   type RequestId,
   type ServerName,
@@ -72,6 +73,7 @@ export class Stage {
   #keys = 0;
   #exchanges = 0;
   /** The masters answer `requestEpoch` and `claimPrimary` at once. */
+  recorded: PauseRecord = { version: 0 };
   mastersAnswer = true;
   random: () => number = () => 0.5;
   /** Takes effect at the next restart. */
@@ -171,7 +173,17 @@ export class Stage {
   #stream(after: number): void {
     const slots = this.#slots.filter(({ slot }) => slot > after);
     const primary = MASTERS[0] as string;
-    this.message(primary, { kind: "stream", after, through: this.#through, slots, primary });
+    this.message(primary, { kind: "stream", after, through: this.#through, slots, primary, pause: this.recorded });
+  }
+
+  /** The masters record this pause. */
+  record(pause: PauseRecord): void {
+    this.recorded = pause;
+    this.decide();
+  }
+
+  protected onPauseProposed(pause: PauseRecord): void {
+    this.record(pause);
   }
 
   get nextSlot(): number {
@@ -334,8 +346,8 @@ export class Stage {
         return;
       }
       case "claimPrimary":
-        if (to === MASTERS[0] && this.mastersAnswer && !message.pause)
-          this.#queued.push(() => answerClaim(this, message));
+        if (to === MASTERS[0] && this.mastersAnswer)
+          this.#queued.push(() => (message.pause ? this.onPauseProposed(message.pause) : answerClaim(this, message)));
         return;
       case "follow": {
         const { after } = message;

@@ -15,8 +15,8 @@ import type { HistoryRecords } from "./history.ts";
 export type RegulatorFactsMessage = {
   readonly kind: "regulatorFacts";
   readonly facts: readonly NumberedFact[];
-  /** The number of the oldest event that the regulator still has. Earlier releases leave it out. */
-  readonly oldest?: number;
+  /** The number of the oldest event that the regulator still has. */
+  readonly oldest: number;
 };
 export type NumberedFact = {
   readonly number: number;
@@ -221,8 +221,8 @@ export type ToConfigurationManager =
   | RegulatorFactsMessage
   | SignatureAnswerMessage
   | RegulatorAnswerMessage
-  /** Also carries the effects of an applied decision, and the answer to a `LegacyQuestion`. */
-  | (RegulatorAnswer & {
+  /** Also carries the effects of an applied decision. */
+  | (Pick<RegulatorAnswer, "effects"> & {
       readonly kind: "logPage";
       readonly query: string;
       readonly entries: readonly Readonly<Record<string, unknown>>[];
@@ -286,8 +286,8 @@ export type ToConfigurationManager =
       readonly kind: "changesDescription";
       readonly query: string;
       readonly changes: readonly ChangeDescription[];
-      readonly history?: HistoryRecords;
     }
+  | { readonly kind: "historyRecords"; readonly query: string; readonly history: HistoryRecords }
   /** Primary master → manager: disk corruption that members found, for the administrator. */
   | {
       readonly kind: "storageEvents";

@@ -151,8 +151,7 @@ export interface NodeFigures {
   readonly idleMs: number;
   /** Of the file system that holds the data folder. */
   readonly diskUsedBytes: number;
-  /** Absent in the reports of earlier releases. */
-  readonly diskFreeBytes?: number;
+  readonly diskFreeBytes: number;
   /** The agent's largest timer lag since the previous reading. */
   readonly lagMs: number;
   /** Includes their child processes, except Postgres. */
@@ -171,17 +170,17 @@ export type HealthReportMessage = {
   readonly node: string;
   readonly pid: number;
   /** When the agent's process began, milliseconds since 1970. */
-  readonly startedAt?: number;
+  readonly startedAt: number;
   /** Counts the reports of the agent's process. */
-  readonly sequence?: number;
-  /** Of Redoubt; earlier releases do not report it. */
-  readonly version?: string;
+  readonly sequence: number;
+  /** Of Redoubt. */
+  readonly version: string;
   readonly at: number;
   readonly membershipVersion: number;
   readonly servers: readonly ServerReport[];
   readonly processes: readonly { readonly name: string; readonly pid: number }[];
   readonly host: {
-    /** The busy share of all CPUs in the last few seconds, from 0 to 1. Earlier releases do not report it. */
+    /** The busy share of all CPUs in the last few seconds, from 0 to 1. Absent before the second reading. */
     readonly cpu?: number;
     readonly load: number;
     readonly memoryFreeBytes: number;

@@ -59,7 +59,7 @@ export interface DryRunResult {
   readonly writes: readonly { readonly object: string; readonly before: string | null; readonly after: string }[];
   /** Writes that are left out because of {@link DRY_RUN_VALUES_MAX}. */
   readonly omittedWrites: number;
-  /** Absent if the testers run an older version. */
+  /** The versions that it has read. */
   readonly reads?: readonly VersionReference[];
 }
 

@@ -9,7 +9,7 @@ export type DispatchOrder = {
   readonly input: string;
   /** Run alone in a fresh worker (suspect lane). */
   readonly disposable: boolean;
-  /** Report conflicts, limits and bugs of trusted code as entries. Servers and bundles of earlier releases cannot. */
+  /** Report conflicts, limits and bugs of trusted code as entries. */
   readonly verifiesFailures?: true;
   /** The request may have to run again, so a bug must not become its outcome. */
   readonly keepsBugsOpen?: true;

@@ -19,7 +19,7 @@ export type HistoryQuestion =
   | {
       readonly kind: "versionsAt";
       readonly objects: readonly string[];
-      /** Asks for an {@link ObjectListing} instead. Masters up to data format 16 ignore it. */
+      /** Asks for an {@link ObjectListing} instead. */
       readonly listing?: { readonly prefix: string; readonly after: string };
       readonly slot: Slot;
       readonly index: number;
@@ -75,7 +75,7 @@ export interface HistoryRead {
   readonly slot: Slot;
   readonly batches: readonly Pick<DecidedBatch, "digest" | "requestId">[];
   readonly versions: readonly WantedVersion[];
-  /** Objects whose newest verified versions are wanted instead. Replicas up to data format 16 ignore it. */
+  /** Objects whose newest verified versions are wanted instead. */
   readonly newest?: readonly string[];
 }
 

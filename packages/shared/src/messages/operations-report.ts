@@ -23,7 +23,6 @@ export type OperationsReport = {
   /** The length of the period, which ends now. */
   readonly seconds: number;
   readonly operations: readonly OperationFigures[];
-  /** Regulators of older releases report neither. */
   readonly load?: LoadReport | undefined;
   readonly passwords?: PasswordLoad | undefined;
   readonly holds?: readonly HoldPressure[] | undefined;

@@ -117,20 +117,19 @@ export type PaxosMessage =
   | {
       readonly kind: "snapshotOffer";
       readonly through: Slot;
-      /** Release 0.2.0 and older give the number here. They ignore an offer of 0 parts, which they could not load. */
       readonly parts: number;
-      /** `id` distinguishes two snapshots of one slot. */
-      readonly streamed?: { readonly id: number; readonly parts: number };
+      /** Distinguishes two snapshots of one slot. */
+      readonly id: number;
       readonly masters: MasterMembership;
       readonly mastersSlot: Slot;
     }
-  | { readonly kind: "fetchSnapshot"; readonly through: Slot; readonly part: number; readonly id?: number }
+  | { readonly kind: "fetchSnapshot"; readonly through: Slot; readonly part: number; readonly id: number }
   | {
       readonly kind: "snapshotPart";
       readonly through: Slot;
       readonly part: number;
       readonly bytes: Uint8Array;
-      readonly id?: number;
+      readonly id: number;
     }
   /** Leadership transfer: a stopping leader asks the most advanced peer to lead without waiting for a timeout. */
   | { readonly kind: "takeOver"; readonly ballot: Ballot };

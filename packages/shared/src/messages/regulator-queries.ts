@@ -19,7 +19,7 @@ export type RegulatorQuestion =
   /** The pause for a repair. */
   | { readonly about: "pause" };
 
-/** It has the field that the question was about, unless the regulator is too old to know that question. */
+/** It has the field that the question was about. */
 export type RegulatorAnswer = {
   readonly effects?: ReviewEffects;
   readonly ruleCounts?: readonly RuleCounts[];
@@ -34,36 +34,3 @@ export type RegulatorQuestionMessage = {
   readonly question: RegulatorQuestion;
 };
 export type RegulatorAnswerMessage = RegulatorAnswer & { readonly kind: "regulatorAnswer"; readonly query: string };
-
-/** Below this `PROTOCOL_REVISION`, a question is a {@link LegacyQuestion}, and its answer is part of the `logPage`. */
-export const REVISION_OF_QUESTIONS = 4;
-
-/** The fields with which a `readLog` of no entries carries a question. */
-export type LegacyQuestion = {
-  readonly log: "L1" | "L2" | "L3";
-  readonly preview?: ReviewDecision;
-  readonly withRuleCounts?: boolean;
-  readonly inputsAfter?: string;
-  readonly withPause?: boolean;
-};
-
-export function toLegacyQuestion(question: RegulatorQuestion): LegacyQuestion {
-  switch (question.about) {
-    case "effects":
-      return { log: "L3", preview: question.decision };
-    case "ruleCounts":
-      return { log: "L3", withRuleCounts: true };
-    case "inputs":
-      return { log: question.log, inputsAfter: question.after };
-    case "pause":
-      return { log: "L3", withPause: true };
-  }
-}
-
-export function fromLegacyQuestion(legacy: LegacyQuestion): RegulatorQuestion | undefined {
-  const { log, preview, inputsAfter } = legacy;
-  if (preview) return { about: "effects", decision: preview };
-  if (legacy.withRuleCounts) return { about: "ruleCounts" };
-  if (legacy.withPause) return { about: "pause" };
-  return inputsAfter === undefined || log === "L3" ? undefined : { about: "inputs", log, after: inputsAfter };
-}

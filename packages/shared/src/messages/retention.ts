@@ -54,7 +54,7 @@ export type RetentionStatusMessage = { readonly kind: "retentionStatus" } & Rete
 export type TakeSnapshotMessage = {
   readonly kind: "takeSnapshot";
   readonly slot: Slot;
-  /** It is for a new replica, and the slot is no mark but the last before an epoch. Release 0.3.0 does not answer. */
+  /** It is for a new replica, and the slot is no mark but the last before an epoch. */
   readonly forJoin?: true;
 };
 

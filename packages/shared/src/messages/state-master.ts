@@ -57,27 +57,17 @@ export type FollowMessage = {
   readonly identity?: string;
   /** The sender is an empty replica, and would start from a snapshot. */
   readonly mayJoin?: true;
-  /** Asks once for the decisions after this slot, and leaves the subscription as it is. Release 0.3.0 sees only `after`. */
+  /** Asks once for the decisions after this slot, and leaves the subscription as it is. */
   readonly historyAfter?: Slot;
 };
-/**
- * State replica → masters: C2 of the newest verified version of its objects, recomputed from what is on its disk
- * (docs/internals/protocol.md §10). One pass over all objects is many messages with one `pass` number.
- */
+/** State replica → masters: the state that a pass of its scrub has confirmed on its disk (docs/internals/protocol.md §10). */
 export type ChecksumsMessage = {
   readonly kind: "checksums";
   readonly identity: string;
-  readonly pass: number;
-  /** The sender's last applied slot when the pass began. The pass covers every object that existed then. */
-  readonly since: Slot;
-  readonly entries: readonly { readonly object: string; readonly number: number; readonly c2: Digest }[];
-  /** Set in the last message of a pass: the number of objects covered, and the last slot applied by then. */
-  readonly end?: {
-    readonly objects: number;
-    readonly appliedThrough: Slot;
-    /** The XOR of every object's C2 as of `appliedThrough`. Release 0.2.0 and older send `entries` instead. */
-    readonly checksum?: Digest;
-  };
+  readonly appliedThrough: Slot;
+  /** The number of objects as of that slot, and the XOR of their C2. */
+  readonly objects: number;
+  readonly checksum: Digest;
 };
 /** State replica → masters: disk corruption, for the administrator. Resent until acknowledged by `damageNoted`. */
 export type DamageMessage = {
@@ -204,8 +194,6 @@ export type ChangeMastersMessage = {
 export type FetchRowsMessage = {
   readonly kind: "fetchRows";
   readonly after: Slot;
-  /** The payloads may stay compressed. Release 0.3.0 and older send and expect plain ones. */
-  readonly asStored?: true;
 };
 /** Ascending; complete from `after` through `through`. */
 export type RowsMessage = {

@@ -49,8 +49,6 @@ export type TicketKeyMessage = {
   readonly kind: "ticketKey";
   readonly regulatorEpoch: Epoch;
   readonly key: string;
-  /** This regulator can decode answers with `work`, unlike those of older releases. */
-  readonly wantsWork?: true;
 };
 export type AnswerAgainMessage = {
   readonly kind: "answerAgain";
@@ -70,9 +68,9 @@ export type AnswerAgainMessage = {
     /** A reply of this batch has been released, so every entry has had its passes. */
     readonly released?: Digest;
   }[];
-  /** Derived reads travel here because an older member ignores an unknown field, but closes the link on an unknown kind. */
-  readonly round?: ReadRound;
 };
+/** Regulator → member; answered with `readAnswer`. */
+export type ReadRoundMessage = { readonly kind: "readRound"; readonly round: ReadRound };
 /** Regulator → member (basic): send C1 answers of this request to that acceptance test server too. */
 export type RedesignateMessage = {
   readonly kind: "redesignate";
@@ -104,7 +102,7 @@ export type StreamMessage = {
   readonly members?: readonly ServerName[];
   /** The primary is idle and sends heartbeats less often. */
   readonly isResting?: boolean;
-  /** For regulators: the record as of `through` or later. Masters of 0.2.0 and older keep none. */
+  /** For regulators: the record as of `through` or later. */
   readonly pause?: PauseRecord;
 };
 export type PromiseMessage = {
@@ -122,13 +120,6 @@ export type ReportedMessage = {
   readonly digests: readonly Digest[];
 };
 
-/** The primary's response to `checksums`: these versions differ from those that the masters verified. */
-export type ChecksumsDifferMessage = {
-  readonly kind: "checksumsDiffer";
-  readonly pass: number;
-  /** What the masters have at that number. */
-  readonly entries: readonly { readonly object: string; readonly number: number; readonly c2: Digest }[];
-};
 /** The primary has reported the damage up to this event to the administrator. */
 export type DamageNotedMessage = {
   readonly kind: "damageNoted";
@@ -141,7 +132,7 @@ export type FetchChangesMessage = {
   readonly digests: readonly Digest[];
   /** Request IDs from the same batches, in the same order. Verified changes are looked up by them. */
   readonly requestIds: readonly RequestId[];
-  /** Asks for the `parents` of this request's batch. Release 0.2.0 and older ignore it. */
+  /** Asks for the `parents` of this request's batch. */
   readonly parentsOf?: RequestId;
 };
 /** The requests that wrote the versions which a batch continues, to repair its journal record. */
@@ -190,9 +181,9 @@ export type DescribeChangesMessage = {
   readonly reads: boolean;
   /** Requests whose verified changes are also wanted. Their reads and writes are loaded from disk. */
   readonly verified: readonly RequestId[];
-  /** Replaces the query above. It travels here because an older member closes the link on an unknown kind. */
-  readonly history?: HistoryRead;
 };
+/** Manager → member; answered with `historyRecords`. */
+export type ReadHistoryMessage = { readonly kind: "readHistory"; readonly query: string; readonly read: HistoryRead };
 
 export type ToStateReplica =
   | FetchMessage
@@ -202,12 +193,12 @@ export type ToStateReplica =
   | GivenStateMessage
   | TicketKeyMessage
   | AnswerAgainMessage
+  | ReadRoundMessage
   | RedesignateMessage
   | StreamMessage
   | PromiseMessage
   | FenceMessage
   | ReportedMessage
-  | ChecksumsDifferMessage
   | DamageNotedMessage
   | FetchChangesMessage
   | ChangesMessage
@@ -217,4 +208,5 @@ export type ToStateReplica =
   | SnapshotBytesMessage
   | FetchRecordMessage
   | DescribeObjectMessage
-  | DescribeChangesMessage;
+  | DescribeChangesMessage
+  | ReadHistoryMessage;

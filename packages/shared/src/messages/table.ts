@@ -25,11 +25,11 @@ const ROWS = {
   },
   "state-replica": {
     "execution-server": ["fetch", "change", "evidence", "shadowResult"],
-    "traffic-regulator": ["ticketKey", "answerAgain", "redesignate", "givenState"],
-    "state-master": ["stream", "promise", "fence", "reported", "checksumsDiffer", "damageNoted", "takeSnapshot"],
+    "traffic-regulator": ["ticketKey", "answerAgain", "readRound", "redesignate", "givenState"],
+    "state-master": ["stream", "promise", "fence", "reported", "damageNoted", "takeSnapshot"],
     "state-replica": ["fetchChanges", "changes", "parents", "fetchSnapshotBytes", "snapshotBytes"],
     "acceptance-test-server": ["fetchRecord"],
-    "configuration-manager": ["describeObject", "describeChanges"],
+    "configuration-manager": ["describeObject", "describeChanges", "readHistory"],
   },
   "traffic-regulator": {
     "state-replica": [
@@ -79,7 +79,7 @@ const ROWS = {
       "traffic",
       "applicationStatus",
     ],
-    "state-replica": ["objectDescription", "changesDescription"],
+    "state-replica": ["objectDescription", "changesDescription", "historyRecords"],
     "state-master": ["metadata", "stream", "storageEvents", "retentionStatus"],
   },
 } as const satisfies { [To in keyof MessagesTo]: Senders<MessagesTo[To]["kind"]> };

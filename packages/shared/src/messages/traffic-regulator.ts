@@ -10,7 +10,7 @@ import type { DefenceSwitches, SignatureQuestionMessage } from "./learning.ts";
 import type { LoadPolicy } from "./load.ts";
 import type { LogFilter } from "./log-filter.ts";
 import type { ReadAnswerMessage } from "./reads.ts";
-import type { LegacyQuestion, RegulatorQuestionMessage } from "./regulator-queries.ts";
+import type { RegulatorQuestionMessage } from "./regulator-queries.ts";
 import type { Horizon } from "./retention.ts";
 import type { ReviewDecision } from "./review.ts";
 import type { ActiveRule } from "./rules.ts";
@@ -186,8 +186,6 @@ export type RegulatorConfigurationMessage = {
     readonly server: ServerName;
     readonly incarnation: string;
     readonly publicKey: string;
-    /** Its `PROTOCOL_REVISION`. Managers of earlier releases do not pass it on. */
-    readonly revision?: number | undefined;
   }[];
   readonly acceptanceTestServers: readonly ServerName[];
   readonly members: readonly ServerName[];
@@ -286,14 +284,14 @@ export type QuarantineOrderMessage = {
       };
 };
 /** Manager → regulator: read from the logs; answered with `logPage`. */
-export type ReadLogMessage = LegacyQuestion & {
+export type ReadLogMessage = {
   readonly kind: "readLog";
   readonly query: string;
   readonly log: "L1" | "L2" | "L3";
   readonly requestId?: RequestId;
   /** Only this client's entries. */
   readonly clientId?: string;
-  /** Only the newest matching entries, without inputs and replies. An older regulator ignores it. */
+  /** Only the newest matching entries, without inputs and replies. */
   readonly filter?: LogFilter;
   readonly limit: number;
 };

@@ -147,12 +147,12 @@ const executionFailed: Layout<ExecutionFailedMessage> = {
   },
 };
 
-/** Terms are written only where they differ from those of the ticket before. */
-/** Added to the flag `disposable`. Execution servers of earlier releases get neither. */
+/** Added to the flag `disposable`. */
 const VERIFIED_FAILURES = 2;
 const OPEN_BUGS = 4;
 const OPEN_VIOLATIONS = 6;
 
+/** Terms are written only where they differ from those of the ticket before. */
 const dispatch: Layout<DispatchMessage> = {
   tag: 6,
   write: (writer, { orders }) => {

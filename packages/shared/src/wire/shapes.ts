@@ -239,13 +239,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     historyAfter: optional(integer),
   }),
   gap: object({ epoch: integer, cluster, fromSerial: integer }),
-  checksums: object({
-    identity: name,
-    pass: integer,
-    since: integer,
-    entries: listOf(object({ object: objectName, number: integer, c2: digest })),
-    end: optional(object({ objects: integer, appliedThrough: integer, checksum: optional(digest) })),
-  }),
+  checksums: object({ identity: name, appliedThrough: integer, objects: integer, checksum: digest }),
   damage: object({ events: listOf(damage) }),
   snapshotTaken: object({
     identity: name,
@@ -263,7 +257,8 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   fetchRecord: object({ digest, versions: optional(references) }),
   // To the configuration manager.
   objectDescription: object({ query: name, object: objectName, versions: listOf(description) }),
-  changesDescription: object({ query: name, changes: listOf(changeDescription), history: optional(historyRecords) }),
+  changesDescription: object({ query: name, changes: listOf(changeDescription) }),
+  historyRecords: object({ query: name, history: historyRecords }),
 };
 
 export const hasShape = (kind: string): boolean => Object.hasOwn(SHAPES, kind);

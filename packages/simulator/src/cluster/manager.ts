@@ -8,7 +8,6 @@ import {
   type AnyMessage,
   type ApplicationChoice,
   type Component,
-  PROTOCOL_REVISION,
   type RegulatorFact,
   type RequestId,
   type ServerName,
@@ -245,7 +244,7 @@ export class SimulatedManager {
       clients: clients as never,
       executionServers: [...this.#incarnations]
         .filter(([server]) => !this.#withheld.has(server))
-        .map(([server, incarnation]) => ({ server, incarnation, publicKey: incarnation, revision: PROTOCOL_REVISION })),
+        .map(([server, incarnation]) => ({ server, incarnation, publicKey: incarnation })),
       acceptanceTestServers,
       members,
       masters,

@@ -7,9 +7,7 @@ const REMEMBERED_MAX = 1_024;
 
 const bendingRounds =
   (bend: (round: ReadRound) => ReadRound): Adversary["bendArrival"] =>
-  (_from, message) => [
-    message.kind === "answerAgain" && message.round ? { ...message, round: bend(message.round) } : message,
-  ];
+  (_from, message) => [message.kind === "readRound" ? { ...message, round: bend(message.round) } : message];
 
 const bendingAnswers =
   (bend: (answer: ReadAnswerMessage) => ReadAnswerMessage[]): Adversary["bendMessage"] =>

@@ -13,7 +13,7 @@ export class RoundWatch {
   readonly #byRequest = new Map<RequestId, SeenRound[]>();
 
   sent(from: ServerName, message: AnyMessage): void {
-    if (message.kind === "answerAgain" && message.round) this.#asked(message.round);
+    if (message.kind === "readRound") this.#asked(message.round);
     if (message.kind !== "readAnswer") return;
     for (const { index, result } of message.results) {
       const senders = this.#reads.get(`${message.round} ${index}`)?.senders;

@@ -33,7 +33,7 @@ const declining: SeededAdversaryFactory = () => ({
   id: "behind",
   title: "a member that lacks every read point",
   bendArrival: (_from, message) => [
-    message.kind === "answerAgain" && message.round
+    message.kind === "readRound"
       ? { ...message, round: { ...message.round, point: "f".repeat(64) as Digest } }
       : message,
   ],
@@ -59,26 +59,6 @@ test.each([
   });
   expect(violations).toEqual([]);
   expect(faults.derivedReads).toBe(derivedReads);
-});
-
-test("with t+1 members of an older release, execution servers serve the reads", options, () => {
-  const { violations, faults } = runSeed(1, nodeHasher, {
-    alter(plan) {
-      const isOld = (server: string): boolean => /^state-replica-[12]$/.test(server);
-      const old = () => ({
-        id: "old",
-        title: "an older release",
-        bendMessage: <Message extends { kind: string }>(_to: string, message: Message) =>
-          message.kind === "readAnswer" ? [] : [message],
-      });
-      return {
-        ...DERIVED_READ_WORLDS["reads-ignored"]?.(plan),
-        behavioursOf: (server) => (isOld(server) ? [old] : []),
-      } as typeof plan;
-    },
-  });
-  expect(violations).toEqual([]);
-  expect(faults.derivedReads).toBeUndefined();
 });
 
 test.each(["reads-deposed", "reads-deposed-early"])(

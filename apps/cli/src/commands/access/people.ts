@@ -78,8 +78,7 @@ async function disable(email: string, options: CommonOptions & { reason: string;
   const person = await api.people.disable.mutate({ email, reason, handOver });
   printResult(options.json, person, `${person.email} is disabled`);
   noteEnded(person);
-  // A manager of an earlier release sends none of these.
-  const { handedOver = [], paused = [], leavesOutagesUnheard } = person;
+  const { handedOver, paused, leavesOutagesUnheard } = person;
   for (const { address, owner } of handedOver) note(`${address} still gets alerts, and now belongs to ${owner}`);
   for (const { address, subscriptionId } of paused)
     note(

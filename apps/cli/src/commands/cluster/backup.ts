@@ -285,8 +285,7 @@ function show(status: BackupStatus, { json }: CommonOptions): void {
     printJson(status);
     return;
   }
-  // The manager of an earlier version does not report missing files or progress.
-  const { schedule, history, missing = [], progress } = status;
+  const { schedule, history, missing, progress } = status;
   if (schedule !== null) {
     const { intervalSeconds, dailyAt, folder, keep, keyFile, withoutStores } = schedule;
     const when =

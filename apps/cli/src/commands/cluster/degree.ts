@@ -131,8 +131,7 @@ function printPlan(plan: Plan): void {
   if (plan.domains) print(`failure domains: ${plan.domains.sentence}`);
   const copy = plan.bytesToCopy > 0 ? `, to copy ${formatBytes(plan.bytesToCopy)}` : "";
   if (plan.steps.length > 0) print(`time: about ${formatDuration(plan.estimatedMs)}${copy}`);
-  // A manager of an earlier release reports no disks.
-  for (const { nodes, neededBytes, freeBytes } of plan.disks ?? []) {
+  for (const { nodes, neededBytes, freeBytes } of plan.disks) {
     const free = freeBytes === null ? "free space unknown" : `${formatBytes(freeBytes)} free`;
     print(`disk of ${nodes.join(", ")}: about ${formatBytes(neededBytes)} needed, ${free}`);
   }

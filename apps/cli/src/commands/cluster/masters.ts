@@ -69,9 +69,7 @@ function registerMastersStatus(masters: Command): void {
         master.snapshot === null ? "–" : share(master.snapshot.doneBytes, master.snapshot.totalBytes),
       ]),
     );
-    // A manager of an earlier release does not report it.
-    if (status.holdingHistory !== undefined)
-      print(`masters with all of the history: ${status.holdingHistory} of ${status.masters.length}`);
+    print(`masters with all of the history: ${status.holdingHistory} of ${status.masters.length}`);
     for (const { filling } of status.masters) if (filling) print(describeTask(filling));
     for (const master of status.masters) if (master.retention) print(`${master.server} ${describe(master.retention)}`);
     print("");

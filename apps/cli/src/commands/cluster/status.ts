@@ -101,8 +101,7 @@ export function registerStatus(program: Command): void {
     } = await administer(options.data, (administration) => administration.cluster.status.query());
     if (options.json) return printJson(status);
     print(`${status.cluster.name}, profile ${status.cluster.profile}, since ${status.cluster.startedAt}`);
-    // A manager of 0.1.0 reports no version.
-    print(status.version === undefined ? "" : `Redoubt ${status.version}, data format ${status.dataFormat}\n`);
+    print(`Redoubt ${status.version}, data format ${status.dataFormat}\n`);
     const servers = status.nodes.flatMap((node) => node.servers);
     const warning = separationWarning(servers);
     if (warning !== undefined) printAdvice(`WARNING: ${NOT_SEPARATED}.\n${warning}\n`);
@@ -127,12 +126,10 @@ export function registerStatus(program: Command): void {
     for (const [component, held] of Object.entries(status.history ?? {}))
       print(`${component}s with all of the history: ${held.complete} of ${held.servers}`);
     for (const { name, unready } of servers) if (unready) print(`${name} is not ready to take over: ${unready}`);
-    // A manager of an earlier release reports no domains.
-    if (status.domains !== undefined) printDomains(status.domains);
+    printDomains(status.domains);
     printSeparation(servers);
     printConfinement(servers);
-    // A manager of an earlier release reports no builds.
-    for (const { version, source, programs, databases } of status.postgres ?? [])
+    for (const { version, source, programs, databases } of status.postgres)
       print(`\ndatabases ${databases.join(", ")}: PostgreSQL ${version}, ${POSTGRES_SOURCES[source]} in ${programs}`);
     print(`\nL1 ${status.logs.L1}   L2 ${status.logs.L2}   L3 ${status.logs.L3}`);
     print(describeBackups(status.backup));
@@ -143,8 +140,7 @@ export function registerStatus(program: Command): void {
         "development mode: clients see failed checks and error texts (see docs/develop/versions.md#development-mode)",
       );
     for (const pause of status.paused ?? []) printAdvice(describePause(pause));
-    // A manager of an earlier version does not report it.
-    if (status.health !== undefined) printHealth(status.health);
+    printHealth(status.health);
   });
 }
 

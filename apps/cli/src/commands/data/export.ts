@@ -90,7 +90,6 @@ async function exportTo(data: Administration["data"], target: string, folder: st
   const isFolder = format === "csv" && types.length > 1;
   const objects: Record<string, number> = {};
   try {
-    if (started.spreadsheet !== spreadsheet) throw new CommandFailure("--spreadsheet needs an upgraded manager");
     if (isFolder && isCsvName)
       throw new CommandFailure(
         `a CSV file holds one type: give --type with one of ${types.join(", ")}, or a folder`,

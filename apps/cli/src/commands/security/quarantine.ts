@@ -216,8 +216,7 @@ async function selectedRequests(
 
 type Preview = Awaited<ReturnType<Administration["quarantine"]["preview"]["mutate"]>>;
 
-/** An older manager sends neither list. */
-function printRequests({ requests = [], revoked = [], requestIds }: Preview): void {
+function printRequests({ requests, revoked, requestIds }: Preview): void {
   const decided = new Set<string>(requestIds);
   if (requests.length === 0) return;
   printTable(

@@ -314,7 +314,7 @@ describe("an agent is not believed", () => {
   test("that names a table with a path", async () => {
     hosts.agents["node-1"].intercept(operations.describeDatabase, () => ({
       migrations: [],
-      tables: [{ name: "../manager/Client", rows: 1 }],
+      tables: [{ name: "../manager/Client", rows: 1, bytes: 1 }],
     }));
     await expectRefusal(/expected the name of a table/);
   });

@@ -63,7 +63,6 @@ export class RemoteDatabase implements DatabaseSource {
     return (await this.#describe()).tables.find(({ name }) => name === table)?.rows ?? 0;
   }
 
-  /** The agent of an earlier version gives no estimate. */
   async estimateBytes(table: string): Promise<number> {
     return (await this.#describe()).tables.find(({ name }) => name === table)?.bytes ?? 0;
   }

@@ -148,7 +148,7 @@ export class RemoteNode {
   async #list(server: string): Promise<Map<string, SourceFile>> {
     const files = new Map<string, SourceFile>();
     for (;;) {
-      const page = await this.ask(operations.listJournal, { server, from: files.size, withStore: true });
+      const page = await this.ask(operations.listJournal, { server, from: files.size });
       for (const { name, size, firstRecord } of page) {
         if (files.has(name)) throw new RefusedError(`${this.name}: ${name} is listed twice`);
         files.set(name, { size, firstRecord: firstRecord ?? undefined, read: () => this.#read(server, name, size) });

@@ -23,7 +23,7 @@ export class WebhookSecrets {
     this.#send = send;
   }
 
-  /** A report of any regulator. One without the counter has no verified route, or is of an earlier release. */
+  /** A report of any regulator. One without the counter has no verified route. */
   takeHealth({ server, counters: { webhookSecrets: version } }: ServerHealthMessage): void {
     if (version === undefined) return;
     this.#reports.set(server, { version, at: performance.now() });

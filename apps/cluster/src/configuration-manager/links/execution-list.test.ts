@@ -40,6 +40,9 @@ function agentReports(n: number, change: Partial<ServerReport> = {}): void {
   const process = { incarnation: "a", state: "running", pid: 7, serial: "", evidenceKeyPem: "key", since: 0 } as const;
   registry.takeReport(`node-${n}`, {
     kind: "healthReport",
+    startedAt: 1,
+    sequence: 1,
+    version: "",
     node: `node-${n}`,
     pid: 5,
     at: 0,

@@ -68,8 +68,7 @@ export class ExecutionList {
     if (report === undefined || report.evidenceKeyPem === "" || state === "down") return undefined;
     const isReady = health?.incarnation === report.incarnation && health.ready;
     if (!isReady) return undefined;
-    const revision = health.counters.protocolRevision;
-    return { server, incarnation: report.incarnation, publicKey: report.evidenceKeyPem, revision };
+    return { server, incarnation: report.incarnation, publicKey: report.evidenceKeyPem };
   }
 }
 

@@ -36,7 +36,7 @@ import { provedServers } from "../storage/conviction-records.ts";
 import { type MemoryPart, nextVersion } from "../storage/memory.ts";
 import { ExecutionList } from "./execution-list.ts";
 import { Questions } from "./questions.ts";
-import { answered, type LogPage, RegulatorQueries, supported } from "./regulator-queries.ts";
+import { answered, type LogPage, RegulatorQueries } from "./regulator-queries.ts";
 
 type Memory = MemoryPart<"regulator", "processes" | "drills" | "convictions" | "applications">;
 
@@ -66,10 +66,7 @@ export class RegulatorLink {
   readonly #registry: Registry;
   readonly #executionList: ExecutionList;
   readonly #rest: () => void;
-  readonly queries = new RegulatorQueries({
-    primary: () => this.#registry.server(this.name),
-    send: (message) => this.#server.send(this.name, message),
-  });
+  readonly queries = new RegulatorQueries((message) => this.#server.send(this.name, message));
   readonly replays = new Questions<DryRunOutcome>();
   readonly #waiting = new Set<(fact: RegulatorFact) => void>();
   /** Servers that get no more work, and state replicas that are to leave their group, because they are about to be stopped. */
@@ -165,7 +162,7 @@ export class RegulatorLink {
   }
 
   async readPause(): Promise<PauseStatus> {
-    return supported((await this.queries.ask({ about: "pause" })).pause);
+    return answered((await this.queries.ask({ about: "pause" })).pause);
   }
 
   drain(servers: readonly ServerName[]): void {
@@ -234,15 +231,15 @@ export class RegulatorLink {
   /** What the regulator would do on this decision now. */
   async preview(preview: ReviewDecision): Promise<ReviewEffects> {
     const { effects } = await this.queries.ask({ about: "effects", decision: preview });
-    return supported(effects);
+    return answered(effects);
   }
 
   async readRuleCounts(): Promise<readonly RuleCounts[]> {
-    return supported((await this.queries.ask({ about: "ruleCounts" })).ruleCounts);
+    return answered((await this.queries.ask({ about: "ruleCounts" })).ruleCounts);
   }
 
   async readInputs(log: "L1" | "L2", after: string): Promise<InputPage> {
-    return supported((await this.queries.ask({ about: "inputs", log, after })).inputs);
+    return answered((await this.queries.ask({ about: "inputs", log, after })).inputs);
   }
 
   /**

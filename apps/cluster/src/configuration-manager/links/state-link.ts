@@ -74,8 +74,6 @@ export interface MasterDigestAnswer {
   /** Older slots are not compared: this master, or another one in the comparison, no longer retains them. */
   readonly comparedAfter: number;
   readonly decidedThrough: number;
-  /** Absent up to data format 15. Digests of `ObjectHead` are comparable only within one layout. */
-  readonly headLayout?: number;
   readonly digest: string;
   readonly tables: Readonly<Record<string, string>>;
   readonly rows: Readonly<Record<string, number>>;
@@ -97,7 +95,7 @@ export interface FoundVersions {
   readonly kept: KeptMetadata;
 }
 
-/** The placement of object clusters. Older masters may omit the later fields about members. */
+/** The placement of object clusters. */
 const placementSchema = z.array(
   z.object({
     clusters: z.array(z.object({ from: z.number(), to: z.number() })),
@@ -107,15 +105,15 @@ const placementSchema = z.array(
     members: z.array(z.string()),
     faultsTolerated: z.number(),
     /** Configured replicas that are still catching up. */
-    joining: z.array(z.string()).default([]),
+    joining: z.array(z.string()),
     /** Replicas that were evicted because they lost their journals. */
-    struckOff: z.array(z.string()).default([]),
+    struckOff: z.array(z.string()),
     /** Lost their journals, but remain members because too few others are left. */
     lostMembers: z.array(z.string()).optional(),
     /** The journal identity of each member that is in sync. */
     journals: z.record(z.string(), z.string()).optional(),
     /** Empty member slots, which count against t. */
-    vacant: z.number().default(0),
+    vacant: z.number(),
     /** When the epoch was opened, milliseconds since 1970. */
     openedAt: z.number().nullable().default(null),
   }),
@@ -126,6 +124,7 @@ const isFailure = (answer: unknown): answer is { error: string } =>
   typeof answer === "object" && answer !== null && "error" in answer;
 
 export class StateLink {
+  readonly history = new Questions<HistoryRecords>();
   readonly #server: ServerProcess;
   readonly #membership: Membership;
   readonly #registry: Registry;
@@ -244,18 +243,15 @@ export class StateLink {
     return undefined;
   }
 
-  /** Undefined if the replica times out, or is of an earlier release. */
-  async readHistory(server: ServerName, history: HistoryRead): Promise<HistoryRecords | undefined> {
-    const about = { limit: 0, reads: false, verified: [], history };
-    return (await this.#askChanges(server, about, HISTORY_TIMEOUT_MS))?.history;
+  /** Undefined if the replica times out. */
+  readHistory(server: ServerName, read: HistoryRead): Promise<HistoryRecords | undefined> {
+    const { query, answer } = this.history.ask(HISTORY_TIMEOUT_MS);
+    this.#server.send(server, { kind: "readHistory", query, read });
+    return answer;
   }
 
-  #askChanges(
-    server: ServerName,
-    about: Omit<DescribeChangesMessage, "kind" | "query">,
-    timeoutMs = REPLICA_TIMEOUT_MS,
-  ) {
-    const { query, answer } = this.#changes.ask(timeoutMs);
+  #askChanges(server: ServerName, about: Omit<DescribeChangesMessage, "kind" | "query">) {
+    const { query, answer } = this.#changes.ask(REPLICA_TIMEOUT_MS);
     this.#server.send(server, { kind: "describeChanges", query, ...about });
     return answer;
   }

@@ -137,8 +137,7 @@ const schema = z.object({
       operations: z.array(operationFigures).max(OPERATIONS_REPORTED_MAX),
       load: load.optional(),
       passwords: passwords.optional(),
-      // A later release may count other kinds, which must not cost its regulator the whole report.
-      conflicts: z.array(conflictTotal).max(CONFLICTS_COUNTED_MAX).optional().catch(undefined),
+      conflicts: z.array(conflictTotal).max(CONFLICTS_COUNTED_MAX).optional(),
       holds: z.array(holdPressure).max(HOLD_PRESSURES_MAX).optional(),
     })
     .optional(),

@@ -83,6 +83,9 @@ test.for([10, 100])(
     const frames = registry.nodes.map(({ name: node }) =>
       encodeMessage({
         kind: "healthReport",
+        startedAt: 1,
+        sequence: 1,
+        version: "",
         node,
         pid: 1,
         at: 1,

@@ -56,6 +56,9 @@ const server = (change: Partial<ServerReport> = {}): ServerReport => ({
 });
 const report = (...servers: ServerReport[]): HealthReportMessage => ({
   kind: "healthReport",
+  startedAt: 1,
+  sequence: 1,
+  version: "",
   node: "node-1",
   pid: 5,
   at: Date.now(),
@@ -75,6 +78,14 @@ const health = (change: Partial<ServerHealthMessage> = {}): ServerHealthMessage 
   processes: [],
   violations: [],
   ...change,
+});
+
+test("a node that is refused for its protocol revision says so, until its agent reports", async () => {
+  registry.takeReport("node-1", report());
+  registry.noteOtherRevision("node-1");
+  await waitUntil(() => registry.node("node-1")?.cause.includes("another protocol revision") === true, "the cause");
+  registry.takeReport("node-1", report());
+  expect(registry.node("node-1")).toMatchObject({ state: "up", isOfOtherRevision: false });
 });
 
 describe("the registry", () => {

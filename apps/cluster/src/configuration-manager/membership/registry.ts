@@ -36,7 +36,7 @@ const JOIN_GRACE_MS = 60_000;
 
 /** After a reboot, and in containers, a new agent may have the pid of the previous one. */
 const isOfSameAgent = (node: NodeView, message: HealthReportMessage): boolean =>
-  node.pid === message.pid && node.startedAt === (message.startedAt ?? null);
+  node.pid === message.pid && node.startedAt === message.startedAt;
 
 export interface RegistryListener {
   readonly onEnded: (view: ServerView, ended: EndedProcess) => void;
@@ -180,7 +180,7 @@ export class Registry {
    */
   isOutdated(from: string, message: HealthReportMessage): boolean {
     const node = this.#nodes.get(from);
-    if (node?.sequence === undefined || message.sequence === undefined) return false;
+    if (node?.sequence === undefined) return false;
     return isOfSameAgent(node, message) && message.sequence < node.sequence;
   }
 
@@ -199,12 +199,12 @@ export class Registry {
     node.pid = message.pid;
     node.version = message.version;
     node.isOfOtherRevision = false;
-    node.startedAt = message.startedAt ?? null;
+    node.startedAt = message.startedAt;
     node.sequence = message.sequence;
     node.membershipVersion = message.membershipVersion;
     node.host = message.host;
     const { figures } = message;
-    if (figures) node.disk = { usedBytes: figures.diskUsedBytes, freeBytes: figures.diskFreeBytes ?? null };
+    if (figures) node.disk = { usedBytes: figures.diskUsedBytes, freeBytes: figures.diskFreeBytes };
     node.processes = message.processes;
     if (isNewAgent) this.#listener?.onNewProcess(from);
     this.#enterNode(node, "up", "its agent is reporting");

@@ -45,8 +45,7 @@ export const recoveriesOf = (views: readonly (Pick<TaskView, "progress"> | undef
 export const isAnyAdvancing = (tasks: readonly TaskProgress[]): boolean => tasks.some(({ isAdvancing }) => isAdvancing);
 
 function copyOf(counters: Counters, total: number, horizon: number): Reading {
-  // Release 0.2.0 and older count only all fetched bytes together.
-  const { horizonSlot = 0, transferBytes = 0, snapshotFetchedBytes = transferBytes, scrubDoneBytes = 0 } = counters;
+  const { horizonSlot = 0, snapshotFetchedBytes = 0, scrubDoneBytes = 0 } = counters;
   // What it had copied before the horizon moved is replaced by the snapshot.
   const done = horizonSlot < horizon ? snapshotFetchedBytes : replicaBytes(counters);
   const checked = horizonSlot < horizon ? 0 : scrubDoneBytes;

@@ -33,7 +33,7 @@ export interface NodeView {
   clockOffsetMs?: number;
   host: HealthReportMessage["host"] | undefined;
   /** The file system of its data folder, as last measured. */
-  disk?: { readonly usedBytes: number; readonly freeBytes: number | null };
+  disk?: { readonly usedBytes: number; readonly freeBytes: number };
   processes: HealthReportMessage["processes"];
   readonly heartbeats: Heartbeats;
   /** On the observer's clock. */

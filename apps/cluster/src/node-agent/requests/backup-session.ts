@@ -7,7 +7,6 @@ import type { ServerOrder } from "@redoubt/shared";
 import { isAlive, readProcessRecord } from "../../adapters/supervisor/index.ts";
 import { messageOf } from "../../archive/file-errors.ts";
 import { type HeldFile, holdJournal, piecesOf, releaseFiles } from "../../archive/held-journal.ts";
-import { isStoreFile } from "../../archive/held-store.ts";
 import * as operations from "../../archive/host-operations.ts";
 import { Pause } from "../../archive/pause.ts";
 import type { Calls } from "../../runtime/calls/calls.ts";
@@ -174,9 +173,8 @@ export function answerBackups(calls: Pick<Calls, "answer">, host: BackupHost): (
   calls.answer(operations.closeSession, ({ id }) => (current?.id === id ? close() : null));
   calls.answer(operations.pauseServers, ({ id, round }) => session(id).pause(round));
   calls.answer(operations.resumeServers, ({ id, round }) => session(id).resume(round));
-  calls.answer(operations.listJournal, ({ id, server, from, withStore }) =>
+  calls.answer(operations.listJournal, ({ id, server, from }) =>
     [...session(id).journal(server)]
-      .filter(([name]) => withStore || !isStoreFile(name))
       .slice(from, from + operations.FILES_PER_PAGE)
       .map(([name, { size, firstRecord = null }]) => ({ name, size, firstRecord })),
   );

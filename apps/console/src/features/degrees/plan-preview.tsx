@@ -98,8 +98,7 @@ function Comparison({ plan }: { plan: DegreePlan }) {
         <dt className="text-ink-faint text-xs">Estimated time</dt>
         <dd className="font-medium text-base">{formatDuration(plan.estimatedMs)}</dd>
       </div>
-      {/* A manager of an earlier release reports no disks. */}
-      {plan.disks?.map(({ nodes, neededBytes, freeBytes }) => (
+      {plan.disks.map(({ nodes, neededBytes, freeBytes }) => (
         <div key={nodes.join()}>
           <dt className="text-ink-faint text-xs">Disk needed on {nodes.join(", ")}</dt>
           <dd className="font-medium text-base">

@@ -76,13 +76,6 @@ test.each<[string, Partial<ServiceFacts>, string, string, string]>([
     "The certificate has expired",
     "/nodes#resources",
   ],
-  [
-    "an older manager reports an outage",
-    { degrees: { "state-replica": degree(1, 3) }, health: outage },
-    "down",
-    "State replicas: too few are up",
-    "/nodes",
-  ],
   ["the symptoms have just ended", { health: outage }, "at-risk", "Recovering from an outage", "/incidents"],
 ])("the status when %s", (_when, facts, state, reason, href) => {
   expect(serviceOf({ ...healthy, ...facts })).toMatchObject({ state, reason, href });

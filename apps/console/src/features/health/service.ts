@@ -78,10 +78,7 @@ function outageOf(facts: ServiceFacts): Cause | undefined {
   if (state !== "outage") return undefined;
   const finding = findings.find(({ level }) => level === "outage");
   if (finding) return { reason: finding.title, detail: finding.detail, href: "/nodes#resources" };
-  if (symptom) return { reason: capitalised(symptom.title), detail: symptom.detail, href: "/nodes" };
-  // A manager of an earlier release reports no symptom.
-  const [lost] = groupsWith(facts, "bad");
-  return lost && { reason: `${groupTitles[lost]}: too few are up`, href: "/nodes" };
+  return symptom && { reason: capitalised(symptom.title), detail: symptom.detail, href: "/nodes" };
 }
 
 /** A cause comes before its effects, and a node that is down stands for its servers. */

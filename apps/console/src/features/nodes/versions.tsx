@@ -3,9 +3,7 @@ import type { NodeDetail } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 
-/** Agents of earlier releases do not report their version. */
-export const versionText = ({ version, lastHeartbeatAt }: NodeDetail): string =>
-  inert(version ?? (lastHeartbeatAt === null ? "not reported" : "earlier release"));
+export const versionText = ({ version }: NodeDetail): string => inert(version ?? "not reported");
 
 export function MixedVersions({ nodes }: { nodes: readonly NodeDetail[] }) {
   const versions = new Set(nodes.filter(({ state }) => state === "up").map(versionText));

@@ -28,7 +28,7 @@ describe("metadata in a checkpoint", () => {
     const claim = { kind: "claimPrimary", component: "traffic-regulator", server: "one", nonce: "first" } as const;
     const pause = { version: 5, pausedFor: 1 };
     run.apply(claim);
-    // Masters of an older release ignore the command, and their decisions must be the same.
+    // The record is state, and no decision of the stream.
     expect(run.apply({ ...claim, pause }, { ...claim, pause: { version: 4 } }).decisions).toEqual([]);
     run.apply({ ...claim, nonce: "second" }, { ...claim, pause: { version: 6 } });
     expect(unpackMetadata(nodeHasher, packMetadata(run.state)).pause).toEqual(pause);

@@ -191,8 +191,8 @@ describe("one master, message by message", () => {
     paxos.start([], instant);
     const receive = (from: string, message: PaxosMessage) => paxos.receive(from, message, instant);
     const install = (through: number, membership = masters, mastersSlot = 0): void => {
-      receive("c", { kind: "snapshotOffer", through, parts: 1, masters: membership, mastersSlot });
-      receive("c", { kind: "snapshotPart", through, part: 0, bytes: new Uint8Array() });
+      receive("c", { kind: "snapshotOffer", through, parts: 1, id: 1, masters: membership, mastersSlot });
+      receive("c", { kind: "snapshotPart", through, part: 0, id: 1, bytes: new Uint8Array() });
     };
     return { paxos, instant, receive, install };
   }

@@ -117,8 +117,7 @@ export function offerSnapshot<Command>(machine: Machine<Command>, to: ServerName
   }
   served.askedAt = machine.now;
   const { through, masters, mastersSlot } = served.state;
-  const streamed = { id: served.id, parts: served.parts.length };
-  machine.send(to, { kind: "snapshotOffer", through, parts: 0, streamed, masters, mastersSlot });
+  machine.send(to, { kind: "snapshotOffer", through, parts: served.parts.length, id: served.id, masters, mastersSlot });
 }
 
 export function onFetchSnapshot<Command>(
@@ -144,8 +143,7 @@ export function onFetchSnapshot<Command>(
 const isLost = ({ waitedMs, done }: Fetched): boolean =>
   waitedMs >= Math.min(PAXOS_LIMITS.snapshotKeptMs, PAXOS_LIMITS.snapshotLostMs * Math.max(1, done / 16));
 
-const isOf = ({ offer }: Fetched, through: Slot, id: number | undefined): boolean =>
-  offer.through === through && offer.streamed?.id === id;
+const isOf = ({ offer }: Fetched, through: Slot, id: number): boolean => offer.through === through && offer.id === id;
 
 export function onSnapshotOffer<Command>(
   machine: Machine<Command>,
@@ -154,13 +152,13 @@ export function onSnapshotOffer<Command>(
 ): void {
   const { snapshots, log, now } = machine;
   if (machine.role.kind === "leader" || !isWanted(machine, offer)) return;
-  const { parts } = offer.streamed ?? offer;
+  const { parts } = offer;
   if (parts < 1 || parts > PARTS_MAX) return;
   const { fetched } = snapshots;
   // A copy is useless if entries that follow it are gone, and a peer then offers a snapshot that includes them.
   const closesGap = offer.through >= (machine.newestGap ?? Number.POSITIVE_INFINITY);
   const isBusy = fetched && !closesGap && isWanted(machine, fetched.offer);
-  if (isBusy && (fetched.from !== from || isOf(fetched, offer.through, offer.streamed?.id))) return;
+  if (isBusy && (fetched.from !== from || isOf(fetched, offer.through, offer.id))) return;
   assert(offer.through >= log.forgottenThrough, "a snapshot covers what is missing");
   snapshots.fetched = { from, offer, parts, done: 0, askAt: now, resendMs: PAXOS_LIMITS.snapshotResendMs, waitedMs: 0 };
   askForPart(machine);
@@ -186,7 +184,7 @@ export function askForPart<Command>(machine: Machine<Command>): void {
     kind: "fetchSnapshot",
     through: fetched.offer.through,
     part: fetched.done,
-    ...(fetched.offer.streamed && { id: fetched.offer.streamed.id }),
+    id: fetched.offer.id,
   });
 }
 

@@ -88,7 +88,6 @@ export class Primary {
     this.#joins.clear();
     this.#unconfirmed = [];
     this.#membership.clear();
-    this.#audit.clear();
   }
 
   /** After commands were applied; also once on becoming the primary, with none. */

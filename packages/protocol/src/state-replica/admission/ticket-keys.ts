@@ -13,8 +13,6 @@ const ASK_AGAIN_MS = 200;
 
 export class TicketKeys {
   readonly #keys = new Map<Epoch, string>();
-  /** The newest epoch whose regulator wants answers with `work`. */
-  workWantedIn: Epoch | undefined;
   #askAt = 0;
   #isMissing = false;
 
@@ -26,8 +24,7 @@ export class TicketKeys {
     return this.#keys.has(regulatorEpoch);
   }
 
-  add(regulatorEpoch: Epoch, key: string, wantsWork = false): void {
-    if (wantsWork) this.workWantedIn = Math.max(this.workWantedIn ?? 0, regulatorEpoch);
+  add(regulatorEpoch: Epoch, key: string): void {
     this.#keys.set(regulatorEpoch, key);
     trimOldest(this.#keys, KEYS_MAX);
   }

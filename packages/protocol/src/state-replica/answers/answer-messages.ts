@@ -97,8 +97,11 @@ export function sendAnswers(replica: Replica, step: Step, answers: readonly Answ
 /** Only the first tester sends the replies without being asked. */
 export function answerBatch(replica: Replica, step: Step, batch: StoredBatch): void {
   const about = describeBatch(batch);
-  const withWork = replica.keys.workWantedIn === replica.regulator.epoch;
-  const options = { withReply: batch.summary.terms.testers[0] === replica.configuration.self, known: false, withWork };
+  const options = {
+    withReply: batch.summary.terms.testers[0] === replica.configuration.self,
+    known: false,
+    withWork: true,
+  };
   sendAnswers(
     replica,
     step,

@@ -15,7 +15,6 @@ import type { Replica, Step } from "../context.ts";
 import type { AbortedChange } from "../storage/aborted-changes.ts";
 import { withRecords } from "../storage/record-reads.ts";
 import { type ChangeEntry, requestIdOf, type StoredBatch } from "../storage/stored-batch.ts";
-import { sendHistory } from "./history.ts";
 
 /** Maximum changes of each kind per response. */
 const CHANGES_MAX = 512;
@@ -46,11 +45,7 @@ const ofEnded = ({ record: _record, ...change }: AbortedChange): ChangeDescripti
 });
 
 export function describeChanges(replica: Replica, step: Step, to: ServerName, message: DescribeChangesMessage): void {
-  const { query, reads, history } = message;
-  if (history) {
-    sendHistory(replica, step, to, query, history);
-    return;
-  }
+  const { query, reads } = message;
   const known = select(replica, message);
   withRecords(
     replica,

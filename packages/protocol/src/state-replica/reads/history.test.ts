@@ -35,9 +35,9 @@ function coldMember() {
   const ask = (read: Partial<HistoryRead>) => {
     member.clear();
     const history = { slot: 4 + BATCHES, batches: [], versions: [], ...read };
-    const message = { kind: "describeChanges", query: "q", limit: 0, reads: false, verified: [], history } as const;
+    const message = { kind: "readHistory", query: "q", read: history } as const;
     member.receive("configuration-manager-1", message);
-    const answers = member.sent("configuration-manager", "changesDescription");
+    const answers = member.sent("configuration-manager", "historyRecords");
     expect(answers.map(isOfItsShape)).toEqual([true]);
     return answers[0]?.history;
   };

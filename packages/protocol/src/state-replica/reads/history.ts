@@ -8,6 +8,7 @@ import {
   type HistoryRead,
   type HistoryRecords,
   LIMITS,
+  type ReadHistoryMessage,
   type RequestId,
   type ServerName,
   type SoughtVersion,
@@ -34,9 +35,9 @@ const VERSION_CHARACTERS_MAX = LIMITS.changeBytesMax / 3;
 type Done<Result> = (step: Step, result: Result) => void;
 type BatchName = HistoryRead["batches"][number];
 
-export function sendHistory(replica: Replica, step: Step, to: ServerName, query: string, read: HistoryRead): void {
+export function sendHistory(replica: Replica, step: Step, to: ServerName, { query, read }: ReadHistoryMessage): void {
   const answer: Done<HistoryRecords> = (later, history) =>
-    put(later, send("configuration-manager", to, { kind: "changesDescription", query, changes: [], history }));
+    put(later, send("configuration-manager", to, { kind: "historyRecords", query, history }));
   if (replica.stream.appliedThrough < read.slot) answer(step, { batches: [], versions: [] });
   else if (read.newest) answer(step, { batches: [], versions: [], newest: newestOf(replica.store, read.newest) });
   else if (read.batches.length > 0)

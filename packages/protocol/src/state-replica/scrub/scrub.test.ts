@@ -63,8 +63,8 @@ describe("a pass over the disk", () => {
   test("sends all masters the checksum over every object's newest C2", () => {
     member.scrub();
     const [first] = member.checksums();
-    expect(first).toMatchObject({ identity: "journal-a", since: 6, end: { objects: 2, appliedThrough: 6 } });
-    expect(first?.end?.checksum).toBe(checksumOf());
+    expect(first).toMatchObject({ identity: "journal-a", objects: 2, appliedThrough: 6 });
+    expect(first?.checksum).toBe(checksumOf());
     expect(member.checksums()).toHaveLength(MASTERS.length);
   });
 
@@ -82,13 +82,13 @@ describe("a pass over the disk", () => {
     fill({}, 1);
     member.scrub();
     changes.pop();
-    expect(member.checksums()[0]?.end?.checksum).toBe(checksumOf());
+    expect(member.checksums()[0]?.checksum).toBe(checksumOf());
   });
 
   test.each([3, 4, 5])("reports a wrong checksum if decision %i was removed from an intact journal", (nth) => {
     member.journal[member.numberOf("applied", nth)] = { kind: "applied", slot: slot(nth + 1) };
     member.scrub();
-    expect(member.checksums()[0]?.end?.checksum).toBe(ZERO_DIGEST);
+    expect(member.checksums()[0]?.checksum).toBe(ZERO_DIGEST);
   });
 
   test("is spread over its period, within its rate limit", () => {
@@ -171,7 +171,7 @@ describe("a damaged record", () => {
     supply(...batch);
     member.pass(1_000);
     expect(member.repaired).toEqual([number]);
-    expect(member.checksums()[0]?.end?.checksum).toBe(checksumOf(batch));
+    expect(member.checksums()[0]?.checksum).toBe(checksumOf(batch));
   });
 
   test("keeps the pass from completing until it is repaired", () => {
@@ -180,7 +180,7 @@ describe("a damaged record", () => {
     expect(member.checksums()).toEqual([]);
     supply(changes[1]);
     member.pass(1_000);
-    expect(member.checksums()[0]?.end).toBeDefined();
+    expect(member.checksums()[0]).toBeDefined();
   });
 
   test("is not repaired with another change than the decided one", () => {
@@ -214,7 +214,7 @@ describe("a damaged record", () => {
     member.scrub();
     expect(member.repaired).toEqual([number]);
     expect(member.messages("fetchChanges")).toEqual([]);
-    expect(member.checksums()[0]?.end).toBeDefined();
+    expect(member.checksums()[0]).toBeDefined();
   });
 
   test("that a read needed triggers a scrub at once, not at the next period", () => {

@@ -270,8 +270,12 @@ export class Scrub {
   #report({ store, stream, journal, masters }: Replica, step: Step, isBroken: boolean): void {
     const { size, checksum } = store.objects.verified;
     const { appliedThrough } = stream;
-    const end = { objects: size, appliedThrough, checksum: isBroken ? ZERO_DIGEST : checksum.digest };
-    const content = { identity: journal.identity, pass: this.#passes, since: appliedThrough, entries: [], end };
+    const content = {
+      identity: journal.identity,
+      appliedThrough,
+      objects: size,
+      checksum: isBroken ? ZERO_DIGEST : checksum.digest,
+    };
     for (const master of masters) put(step, send("state-master", master, { kind: "checksums", ...content }));
   }
 }

@@ -1,5 +1,5 @@
 /** Each kind of failure costs what its row says. */
-import { type Conflict, confirmedBug, type Failure, failureReply, PROTOCOL_REVISION } from "@redoubt/shared";
+import { type Conflict, confirmedBug, type Failure, failureReply } from "@redoubt/shared";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { application, type Dispatched, fails, PASS, SERVERS, Stage } from "../stage.test-support.ts";
 import { FAILURE_COSTS } from "./failure-costs.ts";
@@ -10,14 +10,8 @@ const CONFLICT: Failure = { kind: "conflict", conflict: SEAT, detail: "duplicate
 const THROWN: Failure = { kind: "bug", check: "thrown", detail: "TypeError: secret" };
 const TAKEN = { type: "urn:redoubt:shop:taken", title: "Taken", status: 410, detail: "It is gone." };
 
-function stageOf(wanted = {}, features = {}, revisions = SERVERS.map(() => PROTOCOL_REVISION)): Stage {
-  const executionServers = SERVERS.map((server, at) => {
-    return { server, incarnation: "1", publicKey: `key of ${server}`, revision: revisions[at] };
-  });
-  return new Stage(
-    { executionServers, ...wanted },
-    { application: { ...application, verifiesFailures: true, ...features } },
-  );
+function stageOf(wanted = {}, features = {}): Stage {
+  return new Stage(wanted, { application: { ...application, verifiesFailures: true, ...features } });
 }
 
 const send = (stage: Stage, key: string, operation = "put") =>
@@ -130,12 +124,6 @@ describe("a failure that testers verify", () => {
     verify(stage, "k", THROWN);
     expect(lastOrder(stage)?.verifiesFailures).toBeUndefined();
     expect(stage.factsOf("quarantined")).toEqual([]);
-  });
-
-  test("is not asked for while one execution server runs an older release", () => {
-    const [all, mixed] = [stageOf(), stageOf({}, {}, [PROTOCOL_REVISION, 2, PROTOCOL_REVISION])];
-    for (const stage of [all, mixed]) send(stage, "k");
-    expect([lastOrder(all)?.verifiesFailures, lastOrder(mixed)?.verifiesFailures]).toEqual([true, undefined]);
   });
 });
 

@@ -18,7 +18,6 @@ const ALL_OPEN: Mode = { ...WITH_OPEN_BUGS, keepsViolationsOpen: true };
  */
 export const verifiesFailures = (regulator: AttributionContext, { record, internal }: PendingRequest): boolean =>
   applicationOf(regulator, record).verifiesFailures === true &&
-  regulator.leases.servers.allVerifyFailures &&
   internal !== "genesis" &&
   !record.operation.startsWith("$");
 

@@ -57,12 +57,7 @@ export interface ChoiceRules {
   readonly loadOf?: (server: ExecutionServer) => number;
 }
 
-/** The `PROTOCOL_REVISION` from which an execution server can report failures as entries. */
-const REVISION_OF_VERIFIED_FAILURES = 3;
-
 export class ExecutionServers {
-  /** Of those on the manager's list. */
-  allVerifyFailures = false;
   readonly #servers = new Map<ServerName, ExecutionServer>();
   /** `server incarnation` of processes that get no more work, oldest first. */
   readonly #discarded = new Set<string>();
@@ -73,7 +68,6 @@ export class ExecutionServers {
   /** Applies the manager's list. Returns the processes that are no longer on it. */
   configure(list: RegulatorConfigurationMessage["executionServers"], wall = 0): ExecutionServer[] {
     const gone: ExecutionServer[] = [];
-    this.allVerifyFailures = list.every(({ revision = 0 }) => revision >= REVISION_OF_VERIFIED_FAILURES);
     for (const known of [...this.#servers.values()]) {
       const listed = list.find((entry) => entry.server === known.server);
       if (listed?.incarnation === known.incarnation) continue;

@@ -37,6 +37,5 @@ export function sendTicketKey(regulator: LeasesContext, member: ServerName): voi
     kind: "ticketKey",
     regulatorEpoch: regulator.epoch,
     key,
-    wantsWork: true,
   });
 }

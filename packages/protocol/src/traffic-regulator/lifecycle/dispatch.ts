@@ -77,8 +77,7 @@ export function tryDispatch(regulator: LifecycleContext, request: PendingRequest
   }
   const server = regulator.leases.servers.get(domain.holder);
   const disposable = route === "alone" || isForItsOwnWorker(regulator, request);
-  if (!disposable && !regulator.lifecycle.survivors.holdsUp(domain) && tryDerivedRead(regulator, request, domain))
-    return true;
+  if (!disposable && !regulator.lifecycle.survivors.holdsUp(domain) && tryDerivedRead(regulator, request)) return true;
   if (!server || regulator.lifecycle.survivors.holdsUp(domain)) return false;
   if (regulator.attribution.shadows.holdsUp(server.server) || !hasPlace(server, request, disposable)) return false;
   dispatch(regulator, request, domain, server, disposable);

@@ -17,17 +17,8 @@ const PART = { clientId: REPAIR_PRINCIPAL, operation: REPAIR_OPERATION, address:
 const STEP = { ...PART, clientId: INDEX_PRINCIPAL, operation: INDEX_BUILD_OPERATION, key: "last" };
 
 class PauseStage extends Stage {
-  /** Undefined for masters of an older release. */
-  declare recorded: PauseRecord | undefined;
-
-  override message(...[from, message]: Parameters<Stage["message"]>): void {
-    super.message(from, message.kind === "stream" && this.recorded ? { ...message, pause: this.recorded } : message);
-  }
-
-  record(pause: PauseRecord | undefined): void {
-    this.recorded = pause;
-    this.decide();
-  }
+  /** Each test decides when the masters record. */
+  protected override onPauseProposed(): void {}
 
   configure(changes: PauseRecord): void {
     this.message("configuration-manager-1", configurationOf(changes));
@@ -45,7 +36,7 @@ class PauseStage extends Stage {
   }
 }
 
-function open(recorded?: PauseRecord): PauseStage {
+function open(recorded: PauseRecord = { version: 0 }): PauseStage {
   const stage = new PauseStage({}, { application: OLD });
   stage.input({ kind: "loaded", application: NEW });
   stage.record(recorded);
@@ -85,7 +76,7 @@ describe("a repair", () => {
     expect([stage.served, stage.proposed]).toEqual([[OLD.version], { version: 3 }]);
   });
 
-  test("that only a journal of an older release has stays paused", () => {
+  test("that only the journal has stays paused", () => {
     const stage = open();
     stage.configure(REPAIR);
     stage.recorded = { version: 0 };
@@ -106,12 +97,6 @@ describe("a switch to other indexes", () => {
     expect([stage.served, stage.core.applicationVersion, stage.proposed]).toEqual([[], OLD.version, SWITCH]);
     stage.record(SWITCH);
     expect(stage.served).toEqual(["new"]);
-  });
-
-  test("takes effect at once with masters of an older release", () => {
-    const stage = open();
-    proposeSwitch(stage);
-    expect(stage.core.applicationVersion).toBe("new");
   });
 
   test.each([

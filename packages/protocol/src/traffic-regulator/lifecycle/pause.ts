@@ -27,8 +27,8 @@ function pausedFor(regulator: LifecycleContext) {
   const { wanted, lifecycle, leases, step } = regulator;
   if (isBehindRecord(regulator) || lacksVersion(regulator)) return NOBODY;
   if (wanted?.pausedFor === undefined) return step.now < lifecycle.pause.until ? INDEX_PRINCIPAL : undefined;
-  const { proposed, recorded = wanted } = leases.link;
-  return !proposed && recorded.pausedFor === wanted.pausedFor ? REPAIR_PRINCIPAL : NOBODY;
+  const { proposed, recorded } = leases.link;
+  return !proposed && recorded?.pausedFor === wanted.pausedFor ? REPAIR_PRINCIPAL : NOBODY;
 }
 
 /** Without a record, as after an upgrade, only the manager knows which indexes are in use. */
@@ -98,8 +98,7 @@ export function screenConfiguration(regulator: LifecycleContext, sent: Configura
 export function reconcileRecord(regulator: LifecycleContext): Configuration | undefined {
   const { wanted, lifecycle } = regulator;
   const { link } = regulator.leases;
-  // With masters that keep no record, the journal has to do.
-  const { proposed, recorded = proposed } = link;
+  const { proposed, recorded } = link;
   if (!wanted || !recorded) return undefined;
   const last = proposed ?? recorded;
   const differs = last.pausedFor !== wanted.pausedFor || last.application?.current !== wanted.application?.current;

@@ -1,7 +1,6 @@
 /** Asks the masters, which are trusted, for the order of history and for its digests. */
 import { setTimeout as pause } from "node:timers/promises";
 import {
-  HISTORY_ITEMS_MAX,
   type HistoryBounds,
   type HistoryOrder,
   type HistoryQuestion,
@@ -12,7 +11,7 @@ import {
   type VersionsAt,
 } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
-import { METADATA_TIMEOUT_MS, type ObjectHeadEntry, type StateLink } from "../../links/state-link.ts";
+import { METADATA_TIMEOUT_MS, type StateLink } from "../../links/state-link.ts";
 import type { Place } from "./cursor.ts";
 
 const QUERY_TIMEOUT_MS = 10_000;
@@ -29,7 +28,7 @@ export const droppedHistory = (at: number): AdministrationError =>
 const noMaster = (): AdministrationError =>
   new AdministrationError("unavailable", "No state master can serve this part of the history at the moment.");
 
-/** A master of an earlier release answers with something else. */
+/** False for an error, and for no answer. */
 const isBounds = (answer: unknown): answer is HistoryBounds =>
   typeof answer === "object" && answer !== null && "horizon" in answer;
 
@@ -83,21 +82,16 @@ export class DecidedOrder {
   /** The objects with a prefix that follow a name. */
   async list(prefix: string, after: string, place: Place): Promise<Listing> {
     const question = { kind: "versionsAt", objects: [], listing: { prefix, after }, ...place } as const;
-    const { listing, master } = await this.#ask<VersionsAt>(question, ({ versions }) => versions !== null, place.slot);
-    if (listing) return { ...listing, next: listing.names[LISTED_OBJECTS_MAX - 1] };
-    // A master of an earlier release has only shown that its database is complete up to that place.
-    const older = { kind: "objects", prefix, after, limit: HISTORY_ITEMS_MAX } as const;
-    const heads = await this.#state.ask(master, older, QUERY_TIMEOUT_MS);
-    if (!Array.isArray(heads)) throw noMaster();
-    const names = (heads as ObjectHeadEntry[]).map(({ object }) => object);
-    return { names, checksums: names.map(() => null), next: names[HISTORY_ITEMS_MAX - 1] };
+    const { listing } = await this.#ask<VersionsAt>(question, ({ versions }) => versions !== null, place.slot);
+    if (!listing) throw noMaster();
+    return { ...listing, next: listing.names[LISTED_OBJECTS_MAX - 1] };
   }
 
   async #ask<Answer extends HistoryBounds>(
     question: HistoryQuestion,
     isUsable: (answer: Answer) => boolean,
     neededSlot = Number.POSITIVE_INFINITY,
-  ): Promise<Answer & { readonly master: ServerName }> {
+  ): Promise<Answer> {
     const limit = performance.now() + RETRIES_FOR_MS;
     for (let isBehind = true; isBehind && performance.now() < limit; await pause(RETRY_MS)) {
       isBehind = false;
@@ -110,7 +104,7 @@ export class DecidedOrder {
         isBehind = !isUsable(answer as Answer);
         if (isBehind) continue;
         this.#preferred = master;
-        return { ...(answer as Answer), master };
+        return answer as Answer;
       }
     }
     throw noMaster();

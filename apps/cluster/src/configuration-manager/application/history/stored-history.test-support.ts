@@ -36,8 +36,6 @@ export class StoredHistory {
   horizon: { slot: number; at: number } | null = null;
   /** Slots are listed without their summaries. */
   isCompacted = false;
-  /** False for a master of an earlier release. */
-  listsObjects = true;
   /** Changes what the first replica sends. */
   lie: (records: HistoryRecords) => HistoryRecords | undefined = (records) => records;
   readonly reader = new HistoryReader({
@@ -129,7 +127,7 @@ export class StoredHistory {
       return { ...bounds, slotAtTime: Math.min(Math.max(1, slot), this.#slot + 1) };
     }
     if (question.kind === "versionsAt") {
-      if (question.listing && this.listsObjects) {
+      if (question.listing) {
         const names = this.#names(question.listing.prefix, question.listing.after, LISTED_OBJECTS_MAX);
         const checksums = names.map((object) => {
           const { c1 } = this.#newest(object);

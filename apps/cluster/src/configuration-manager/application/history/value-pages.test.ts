@@ -28,7 +28,7 @@ test.each([0, 1, 256, LISTED_OBJECTS_MAX, LISTED_OBJECTS_MAX + 276])(
   },
 );
 
-test.each([{ listsObjects: false }, { isCompacted: true }])("and likewise from a master with %j", async (master) => {
+test.each([{ isCompacted: true }])("and likewise from a master with %j", async (master) => {
   const { stored, read, expected } = await filled(600);
   Object.assign(stored, master);
   expect(await read()).toEqual(expected);
@@ -50,7 +50,7 @@ test.each<[string, StoredHistory["lie"], string[]]>([
   ],
   ["swaps values", (records) => ({ ...records, newest: records.newest?.toReversed() ?? [] }), []],
   ["hides objects", (records) => ({ ...records, newest: records.newest?.map(() => new Uint8Array()) ?? [] }), []],
-  ["is of an earlier release", ({ batches, versions }) => ({ batches, versions }), []],
+  ["omits the newest versions", ({ batches, versions }) => ({ batches, versions }), []],
   ["is silent", () => undefined, []],
 ])("a replica that %s changes nothing", async (_name, lie, reported) => {
   const { stored, read, expected } = await filled(600);

@@ -134,10 +134,9 @@ export class Load {
     return former;
   }
 
-  /** A regulator of an older release takes the configuration too, but reports no load and applies no policy. */
   async #confirm(version: number): Promise<void> {
     const deadline = performance.now() + CONFIRM_TIMEOUT_MS;
-    while (!this.#health?.operations?.load || (this.#health.counters.configurationVersion ?? 0) < version) {
+    while ((this.#health?.counters.configurationVersion ?? 0) < version) {
       if (performance.now() >= deadline)
         throw new UnconfirmedOrder(
           "The change is saved, but the traffic regulator has not confirmed it. It takes effect when the regulator is back.",

@@ -17,8 +17,6 @@ export interface PreparingParts {
   readonly regulator: Pick<RegulatorLink, "pauseFor" | "readPause">;
   readonly ports: PlannerPorts;
   readonly currentVersion: () => Version;
-  /** Throws unless every server can take part in a repair. */
-  readonly checkServers: () => void;
 }
 
 /** How long requests are paused to bring a plan up to date. After that they resume, and the repair tries again. @limit Repair */
@@ -39,7 +37,6 @@ export interface Extension {
 
 export async function extend(parts: PreparingParts, planner: Planner, extension: Extension): Promise<void> {
   const { signal, onPage, ...range } = extension;
-  parts.checkServers();
   for await (const page of parts.history.read({ ...range, job: JOB, from: planner.cursor, signal })) {
     await planner.take(page, signal);
     onPage?.();

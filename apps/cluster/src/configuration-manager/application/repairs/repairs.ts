@@ -228,7 +228,6 @@ export class Repairs {
   }
 
   #checkIdle(): void {
-    this.#parts.checkServers();
     this.jobs.admit();
   }
 

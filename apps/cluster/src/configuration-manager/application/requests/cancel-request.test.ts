@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { cancelRequest } from "./cancel-request.ts";
 
 const ID = "ab".repeat(32) as RequestId;
-const PENDING = { L3: { operation: "import", lostAttempts: 0 } };
+const PENDING = { L3: { operation: "import" } };
 const CANCELLED = { L1: { check: "request-cancelled", blamed: false } };
 
 /** The regulator's logs move on to the next state with each command; in the state "down" it does not answer. */
@@ -37,11 +37,5 @@ describe("cancelling a request", () => {
 
   test("reports no result for a request that stays pending", async () => {
     await expect(cancel([PENDING], 0).result).rejects.toThrow("still pending");
-  });
-
-  test("sends nothing to a regulator that does not know the command", async () => {
-    const { sent, result } = cancel([{ L3: { operation: "import" } }]);
-    await expect(result).rejects.toThrow("older version");
-    expect(sent).toEqual([]);
   });
 });

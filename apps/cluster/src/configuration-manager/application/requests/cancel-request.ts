@@ -44,15 +44,9 @@ export async function cancelRequest(
 const notCancelled = (why: string): AdministrationError =>
   new AdministrationError("conflict", `The request was not cancelled: ${why}.`);
 
-function checkCancellable({ operation, lostAttempts }: Entry): void {
+function checkCancellable({ operation }: Entry): void {
   if (operation === GENESIS_OPERATION)
     throw new AdministrationError("refused", "This request creates the initial objects, and cannot be cancelled.");
-  // An older regulator does not report this field, and would close the link on the unknown command.
-  if (lostAttempts === undefined)
-    throw new AdministrationError(
-      "unavailable",
-      "The traffic regulator runs an older version; finish the upgrade first.",
-    );
 }
 
 /** L3 is read first, so that a request that leaves it meanwhile is not missed. */

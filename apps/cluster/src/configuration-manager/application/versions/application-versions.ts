@@ -23,7 +23,7 @@ import type { MemoryPart } from "../../storage/memory.ts";
 import { BundleStore } from "./bundle-store.ts";
 import { type ApplicationStatusMessage, describeBreakers, describeContract, otherBundles } from "./describe.ts";
 import { type IndexBuildParts, IndexBuilds } from "./index-builds.ts";
-import { deploymentOf, loadedBy, notLoadedOn, POLL_MS, requireFeatureSupport, untilLoaded } from "./loading.ts";
+import { deploymentOf, loadedBy, notLoadedOn, POLL_MS, untilLoaded } from "./loading.ts";
 import type { StoredObjects } from "./stored-schemas.ts";
 import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, IndexBuild, Proposal } from "./types.ts";
 import { storeUpload } from "./uploads.ts";
@@ -306,7 +306,6 @@ export class ApplicationVersions {
     try {
       const takeover = await this.#checks.activation(hash, from, damaged);
       const { source, change } = takeover;
-      requireFeatureSupport(this.#parts, change.contract);
       const [previous, current] = [this.current, await this.#bundles.serving(takeover)];
       const choice = { ...terms, current, order: this.#state.choice.order + 1 };
       if (hasWork(change)) {

@@ -6,7 +6,6 @@ import type { RunningAction } from "../../cluster/jobs/long-actions.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { Registry } from "../../membership/registry.ts";
 import { working } from "../../membership/waits.ts";
-import { type ContractJson, hasInvariants } from "@redoubt/application/internal";
 
 export const POLL_MS = 50;
 const LOAD_LIMIT_MS = 30_000;
@@ -49,32 +48,6 @@ export function notLoadedOn(parts: LoadingParts, hash: string): string[] {
       (state === "up" || state === "suspect") && membershipVersion !== membership.version,
   );
   return [...loadedBy(parts, hash).missing, ...behind.map(({ name }) => name)];
-}
-
-/** What a contract can use that older servers would get wrong, with the protocol revision that brought it. */
-const FEATURES: readonly { name: string; revision: number; isUsedBy: (contract: ContractJson) => boolean }[] = [
-  { name: "invariants", revision: 2, isUsedBy: hasInvariants },
-  {
-    name: "unique entries that have a where",
-    revision: 3,
-    isUsedBy: ({ objects }) => Object.values(objects).some(({ partialUnique }) => partialUnique),
-  },
-  {
-    name: "onConflict",
-    revision: 3,
-    isUsedBy: ({ operations }) => Object.values(operations).some(({ onConflict }) => onConflict),
-  },
-];
-
-/** An older execution server would write wrong index pages and be discarded, and an older regulator give other responses. */
-export function requireFeatureSupport({ registry }: LoadingParts, contract: ContractJson): void {
-  for (const { name, revision } of FEATURES.filter(({ isUsedBy }) => isUsedBy(contract)))
-    for (const { server, component, state, health } of registry.servers)
-      if (SERVING.has(component) && state === "up" && health && (health.counters.protocolRevision ?? 0) < revision)
-        throw new AdministrationError(
-          "unavailable",
-          `${server} runs a release without ${name}; finish the upgrade first.`,
-        );
 }
 
 /** Resolves once every running server has the version, and every node knows of it. */

@@ -64,9 +64,9 @@ const detectorReport = z.object({
 const report = z.object({
   node: name,
   pid,
-  startedAt: time.optional(),
-  sequence: z.int().optional(),
-  version: name.optional(),
+  startedAt: time,
+  sequence: z.int(),
+  version: name,
   at: time,
   membershipVersion: time.int(),
   servers: z.array(serverReport).max(SERVERS_MAX),
@@ -82,7 +82,7 @@ const report = z.object({
       busyMs: amount,
       idleMs: amount,
       diskUsedBytes: amount,
-      diskFreeBytes: amount.optional(),
+      diskFreeBytes: amount,
       lagMs: amount,
       servers: z.array(z.object({ server: name, atMs: amount, usedMs: amount, memoryBytes: amount })).max(SERVERS_MAX),
     })

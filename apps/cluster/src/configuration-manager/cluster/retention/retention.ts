@@ -95,7 +95,7 @@ export class Retention {
         });
   }
 
-  /** A cluster that never used retention sends nothing, so its masters may be of an earlier release. */
+  /** A cluster that never used retention asks its masters nothing. */
   async moveHorizon(): Promise<void> {
     const isUnknown = this.#sizes().some(({ horizon }) => horizon > (this.horizon?.slot ?? 0));
     const { movingTo, problem } = this.mover;

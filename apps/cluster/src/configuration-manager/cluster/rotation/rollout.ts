@@ -34,16 +34,8 @@ export const includedNodes = (nodes: NodeRecords): string[] =>
 
 /** Why these nodes could not take part in a rotation. It changes nothing. */
 export async function rolloutProblem(parts: RolloutParts, nodes: readonly string[]): Promise<string | undefined> {
-  const { registry, agents } = parts;
+  const { agents } = parts;
   const nothing: RotationState = { trust: null, files: {}, consoleRestart: null, nodeKey: null };
-  const earlier = registry.servers.find(
-    ({ node, state, health }) =>
-      nodes.includes(node) &&
-      state === "up" &&
-      health?.counters.protocolRevision !== undefined &&
-      health.counters.trustStamp === undefined,
-  );
-  if (earlier) return `${earlier.server} runs an earlier version of Redoubt`;
   const asked = nodes.map((node) => agents.ask(node, followRotation, nothing, { timeoutMs: CALL_TIMEOUT_MS }));
   return Promise.all(asked).then(() => undefined, messageOf);
 }

@@ -74,7 +74,7 @@ function report(
     ...(lastExit && { lastExit }),
   };
   const host = { load: 1, memoryFreeBytes: 1, memoryTotalBytes: 2 };
-  const rest = { node: "node-1", pid: 5, at: 1, membershipVersion: 1, processes: [], host };
+  const rest = { node: "node-1", pid: 5, version: "", at: 1, membershipVersion: 1, processes: [], host };
   takeAgentMessage(parts, "node-1", { kind: "healthReport", ...rest, ...agent, servers: [server] });
 }
 

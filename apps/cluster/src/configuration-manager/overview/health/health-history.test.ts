@@ -41,6 +41,7 @@ const report = (seconds: number): HealthReportMessage => ({
     busyMs: seconds * 500,
     idleMs: seconds * 1_500,
     diskUsedBytes: 9 * GIB,
+    diskFreeBytes: GIB,
     lagMs: 2,
     servers: [{ server: "state-replica-1", atMs: seconds * 1_000, usedMs: seconds * 100, memoryBytes: GIB }],
   },

@@ -13,8 +13,8 @@ test("a busy CPU and a full disk are high", () => {
   );
 });
 
-test("what an older agent does not report is unknown, as are the last figures of a node that is down", () => {
-  expect(usageOf({ state: "up", host, disk: { usedBytes: 1, freeBytes: null } })).toMatchObject({
+test("what an agent has not measured yet is unknown, as are the last figures of a node that is down", () => {
+  expect(usageOf({ state: "up", host })).toMatchObject({
     cpu: null,
     disk: null,
   });

@@ -10,7 +10,7 @@ const ofBytes = (freeBytes: number, totalBytes: number): Usage | null =>
   totalBytes > 0 ? { ...usage(Math.max(0, 1 - freeBytes / totalBytes)), totalBytes } : null;
 
 function ofDisk(disk: NodeView["disk"]): Usage | null {
-  if (disk === undefined || disk.freeBytes === null) return null;
+  if (disk === undefined) return null;
   const space = { sizeBytes: disk.usedBytes + disk.freeBytes, freeBytes: disk.freeBytes, inodes: 0, freeInodes: 0 };
   const used = ofBytes(space.freeBytes, space.sizeBytes);
   return used && { ...used, isHigh: isLow(space, false) };

@@ -1,8 +1,6 @@
 /** Puts the regulator's events (facts) in sequence, however often and in whatever order they arrive. */
 import type { NumberedFact } from "@redoubt/shared";
 
-/** A regulator of an earlier release does not report what it has dropped. An event counts as dropped after this long. */
-const GAP_TIMEOUT_MS = 2_000;
 /** As many as the regulator keeps. */
 const QUEUED_MAX = 20_000;
 
@@ -13,11 +11,10 @@ const compare = (left: Cursor, right: Cursor): number => left.number - right.num
 
 export class FactQueue {
   readonly #facts: NumberedFact[] = [];
-  #oldest: number | undefined;
-  #gapSince: number | undefined;
+  #oldest = 0;
 
   /** @param oldest the number of the oldest event that the regulator can still repeat */
-  add(arrived: readonly NumberedFact[], oldest: number | undefined): void {
+  add(arrived: readonly NumberedFact[], oldest: number): void {
     this.#oldest = oldest;
     for (const fact of arrived) {
       const index = this.#placeOf(fact);
@@ -47,19 +44,12 @@ export class FactQueue {
       // Lower numbers with a later time come from a regulator that has lost its journal and counts from 1 again.
       const isRepeated = next.number <= last.number && next.at <= last.at;
       if (!isRepeated) {
-        if (facts.length === limit || (next.number > last.number + 1 && !this.#isGapFinal(next))) break;
-        this.#gapSince = undefined;
+        if (facts.length === limit || next.number > Math.max(last.number + 1, this.#oldest)) break;
         facts.push(next);
       }
       read++;
     }
     this.#facts.splice(0, read);
     return { facts, hasRead: read > 0 };
-  }
-
-  #isGapFinal(next: NumberedFact): boolean {
-    if (this.#oldest !== undefined) return next.number <= this.#oldest;
-    this.#gapSince ??= performance.now();
-    return performance.now() - this.#gapSince > GAP_TIMEOUT_MS;
   }
 }

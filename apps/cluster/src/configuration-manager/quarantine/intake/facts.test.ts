@@ -119,9 +119,7 @@ describe("the regulator's events", () => {
     intake.take([quarantined(1)], 1);
     await throughIs(1);
     intake.take([quarantined(3), quarantined(6)], 2);
-    const clock = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 60_000);
     intake.take([quarantined(7)], 2);
-    clock.mockRestore();
     intake.take([quarantined(2)], 2);
     await throughIs(3);
     intake.take([quarantined(6)], 6);

@@ -98,7 +98,7 @@ export class FactIntake {
     if (!this.#isWorking) void this.#work();
   }
 
-  take(facts: readonly NumberedFact[], oldest?: number): void {
+  take(facts: readonly NumberedFact[], oldest = 1): void {
     for (const { fact } of facts) {
       if (fact.kind !== "discardServer") continue;
       this.#parts.discard(fact.server, fact.incarnation, `check ${fact.check}, request ${fact.requestId}`);

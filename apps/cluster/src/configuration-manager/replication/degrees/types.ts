@@ -29,8 +29,8 @@ export interface DegreeDetail extends DegreeStatus {
   /** The version of this setting. A plan based on an older version is refused. */
   version: string;
   decidedBy: DecidedBy;
-  /** Its servers that are down. A manager of an earlier release does not list them. */
-  down?: string[];
+  /** Its servers that are down. */
+  down: string[];
   change: DegreeChange | null;
 }
 

@@ -68,35 +68,6 @@ describe("master statuses", () => {
     expect(apart.differences.join()).toMatch(/after slot 127/);
   });
 
-  test("of two releases compare heads within each layout, and everything else between them", () => {
-    const master = (heads: string, more = {}, slots = "s") => ({
-      appliedSlot: 9,
-      comparedAfter: 0,
-      decidedThrough: 9,
-      digest: heads + slots,
-      rows: { ObjectHead: 5 },
-      tables: { ObjectHead: heads, DecidedSlot: slots },
-      ...more,
-    });
-    const narrow = { headLayout: 2 };
-    const differences = (third: ReturnType<typeof master>) => {
-      const found = [master("wide"), master("narrow", narrow), third];
-      return toComparison(
-        found.map((answer, index) => ({ server: `m${index + 1}`, answer })),
-        true,
-      ).differences;
-    };
-    expect(differences(master("wide"))).toEqual([]);
-    expect(differences(master("narrow", narrow))).toEqual([]);
-    for (const third of [
-      master("other"),
-      master("other", narrow),
-      master("x", { headLayout: 3, rows: { ObjectHead: 4 } }),
-    ])
-      expect(differences(third)).toEqual(["m3 differs in table ObjectHead"]);
-    expect(differences(master("narrow", narrow, "other"))).toEqual(["m3 differs in table DecidedSlot"]);
-  });
-
   test("do not count a learner as a voter, and show its transfer progress", () => {
     const learner = view("state-master-3", "up", "learner", { snapshotDoneBytes: 5, snapshotTotalBytes: 20 });
     const status = toMastersStatus([leader, behind, learner], []);

@@ -167,20 +167,6 @@ function toScrub(view: HealthView): ScrubStatus {
   };
 }
 
-/** During an upgrade, heads are compared in full among masters with the same layout, and by their count between layouts. */
-function differingTables(
-  answer: MasterDigestAnswer,
-  first: MasterDigestAnswer,
-  all: readonly MasterDigestAnswer[],
-): string[] {
-  const alike = all.find((each) => each.headLayout === answer.headLayout && each.appliedSlot === answer.appliedSlot);
-  return Object.keys(answer.tables).filter((table) =>
-    table === "ObjectHead"
-      ? answer.tables[table] !== alike?.tables[table] || answer.rows[table] !== first.rows[table]
-      : answer.tables[table] !== first.tables[table],
-  );
-}
-
 /** Pure. */
 export function toComparison(
   found: readonly { server: string; answer: MasterDigestAnswer | undefined }[],
@@ -197,7 +183,7 @@ export function toComparison(
     else if (first && answer.comparedAfter !== first.comparedAfter)
       differences.push(`${server} keeps full records only after slot ${answer.comparedAfter}; ask again`);
     else if (first && answer.digest !== first.digest)
-      for (const table of differingTables(answer, first, answers))
+      for (const table of Object.keys(answer.tables).filter((name) => answer.tables[name] !== first.tables[name]))
         differences.push(`${server} differs in table ${table}`);
   }
   return {

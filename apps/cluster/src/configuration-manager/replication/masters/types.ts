@@ -36,7 +36,7 @@ export interface MasterStatus {
   /** A learner's progress in loading a peer's snapshot; null if no transfer is in progress. */
   snapshot: { doneBytes: number; totalBytes: number } | null;
   /** Whether its database has all of the history. A master votes before it has. */
-  holdsHistory?: boolean;
+  holdsHistory: boolean;
   /** Its progress while it fills its database. */
   filling?: TaskProgress;
   /** Its rebuild since its process started: the time until its database was complete, and the bytes from other masters. */
@@ -72,7 +72,7 @@ export interface MastersStatus {
   live: number;
   faultsToleratedNow: number;
   /** How many masters hold all of the history. */
-  holdingHistory?: number;
+  holdingHistory: number;
   /** The largest slot that any master knows to be decided. */
   decidedThrough: number | null;
   masters: MasterStatus[];

@@ -85,7 +85,6 @@ export function fold(nodes: readonly DrawnNode[], limit: number, focus?: FeedCom
   return nodes.filter((node) => kept.has(node));
 }
 
-/** A manager of an earlier release names no machines. */
 const machineOf = ({ name, status }: DrawnNode): string => status?.machine ?? name;
 
 export function hostsOf(shown: readonly DrawnNode[], all: readonly DrawnNode[]): DrawnHost[] {

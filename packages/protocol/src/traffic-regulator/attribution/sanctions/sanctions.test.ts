@@ -199,10 +199,13 @@ describe("an address", () => {
     const site = new Site();
     for (const as of others) site.call({ as });
     const preview = { kind: "confirm", requestIds: [attack(site, { as: ALICE }).body.requestId] } as const;
-    // As a manager of release 0.3.0 asks.
-    site.message("configuration-manager-1", { kind: "readLog", query: "q", log: "L3", limit: 0, preview });
+    site.message("configuration-manager-1", {
+      kind: "regulatorQuestion",
+      query: "q",
+      question: { about: "effects", decision: preview },
+    });
     const senders = expect.arrayContaining([expect.objectContaining({ name: "198.51.100.7", isBlocked })]);
-    expect(site.sentOf("logPage").at(-1)?.message).toMatchObject({ effects: { senders } });
+    expect(site.sentOf("regulatorAnswer").at(-1)?.message).toMatchObject({ effects: { senders } });
   });
 
   test("is not protected by the attacker's own requests, a fresh account, or a client that left yesterday", () => {

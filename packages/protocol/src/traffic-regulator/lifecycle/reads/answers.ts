@@ -19,7 +19,6 @@ export function onReadAnswer(regulator: LifecycleContext, from: ServerName, mess
   const { members, rounds } = regulator.lifecycle.reads;
   const record = members.get(from);
   if (record) record.isSilent = false;
-  else members.set(from, { lateAt: Number.NEGATIVE_INFINITY, isSilent: false });
   const round = rounds.get(message.round);
   if (!round?.domain.members.includes(from)) return;
   round.answered.set(from, message.isCurrent || round.answered.get(from) === true);
@@ -37,7 +36,6 @@ export function onReadAnswer(regulator: LifecycleContext, from: ServerName, mess
 /** Only an answer to this round's own question counts: the masters confirmed their leader after it arrived. */
 export function onLeaseConfirmed(regulator: LifecycleContext, { round: id, server, epoch }: PrimaryIsMessage): void {
   const { reads } = regulator.lifecycle;
-  reads.doMastersConfirm = true;
   const round = reads.rounds.get(id ?? "");
   if (!round || server !== regulator.settings.self || epoch !== regulator.epoch || round.domain.epoch < epoch) return;
   round.masters = "confirmed";

@@ -10,13 +10,8 @@ import { transition } from "../transitions.ts";
 /** Rounds without a result after which a derived read goes to an execution server. @limit Replication */
 export const ROUNDS_MAX = 3;
 
-export const allowsDerivedReads = ({ wanted }: Pick<BaseContext, "wanted">): boolean =>
+const allowsDerivedReads = ({ wanted }: Pick<BaseContext, "wanted">): boolean =>
   wanted?.profile === "optimized" && !wanted.strictPaper && !wanted.executesReads;
-
-/** False during a rolling upgrade, until a master and t+1 members have shown that they understand rounds. */
-export const areServersReady = ({ lifecycle: { reads } }: LifecycleContext, domain: Domain): boolean =>
-  reads.doMastersConfirm &&
-  domain.members.filter((member) => reads.members.has(member)).length > domain.faultsTolerated;
 
 export const readPointOf = (
   { lifecycle: { reads, ancestors } }: LifecycleContext,
@@ -24,11 +19,11 @@ export const readPointOf = (
 ): Digest | undefined => reads.points.of(domain, ancestors.headOf(chainClusterOf(domain)));
 
 /** Queues the request for the next round, unless it needs an execution server. */
-export function tryDerivedRead(regulator: LifecycleContext, request: PendingRequest, domain: Domain): boolean {
+export function tryDerivedRead(regulator: LifecycleContext, request: PendingRequest): boolean {
   const { record, isForReadBatch, readRounds } = request;
   if (!isForReadBatch || readRounds >= ROUNDS_MAX || !allowsDerivedReads(regulator)) return false;
   if (!applicationOf(regulator, record).derivedReads?.has(record.operation)) return false;
-  if (!areServersReady(regulator, domain) || !transition(regulator, request, "dispatched")) return false;
+  if (!transition(regulator, request, "dispatched")) return false;
   regulator.lifecycle.reads.queue.push(request);
   return true;
 }

@@ -2,14 +2,14 @@
  * Starts rounds of derived reads, and repeats them when answers are late. t+1 members get the reads, and the others only
  * confirm the epoch. While a member is late or silent, the masters confirm this regulator's lease instead.
  */
-import { type DerivedRead, ROUND_READS_MAX, type ServerName, ZERO_DIGEST } from "@redoubt/shared";
+import { type DerivedRead, ROUND_READS_MAX, type ServerName } from "@redoubt/shared";
 import { applicationOf } from "../../attribution/index.ts";
-import { isPrimary, sendTo } from "../../context.ts";
+import { sendTo } from "../../context.ts";
 import { chainClusterOf, type Domain, domainOf, isUsable, sendToMasters, sharedTesters } from "../../leases/index.ts";
 import { note, type PendingRequest } from "../../logs/index.ts";
 import { advance } from "../advance.ts";
 import type { LifecycleContext } from "../state.ts";
-import { allowsDerivedReads, areServersReady, isReading, ROUNDS_MAX, readPointOf } from "./queue.ts";
+import { isReading, ROUNDS_MAX, readPointOf } from "./queue.ts";
 import { attestedResult } from "./results.ts";
 import { LATE_MS, type OpenRead, type Round } from "./state.ts";
 
@@ -25,13 +25,11 @@ const ROUND_MS = 2_000;
 const COMPUTING_MAX_MS = 20_000;
 /** How long a member that was late is not chosen as a tester. */
 const AVOID_MS = 2_000;
-const PROBE_MS = 500;
 
 /** Call at the end of every step. */
 export function advanceDerivedReads(regulator: LifecycleContext): void {
   const { reads } = regulator.lifecycle;
   const { now } = regulator.step;
-  if (now >= reads.probedAt + PROBE_MS) probe(regulator);
   for (const round of reads.rounds.values()) if (now >= round.dueAt) onLate(regulator, round);
   while (now >= nextRoundAt(regulator)) startRound(regulator);
   reads.wakeAt = nextRoundAt(regulator);
@@ -42,18 +40,6 @@ function nextRoundAt({ lifecycle: { reads } }: LifecycleContext): number {
   const { queue, rounds, startedAt } = reads;
   if (queue.length === 0 || rounds.size >= OPEN_MAX) return Number.POSITIVE_INFINITY;
   return rounds.size < OPEN_USUAL || queue.length >= ROUND_READS_MAX ? Number.NEGATIVE_INFINITY : startedAt + PACE_MS;
-}
-
-/** Servers of an older release ignore both questions. */
-function probe(regulator: LifecycleContext): void {
-  if (!regulator.application.derivedReads?.size || !isPrimary(regulator) || !allowsDerivedReads(regulator)) return;
-  regulator.lifecycle.reads.probedAt = regulator.step.now;
-  const domain = regulator.leases.placement.domains.find((each) => !areServersReady(regulator, each));
-  if (!domain) return;
-  const round = { id: "", cluster: 0, epoch: 0, point: ZERO_DIGEST, reads: [], withTexts: false };
-  for (const member of regulator.wanted?.members ?? [])
-    sendTo(regulator, "state-replica", member, { kind: "answerAgain", requests: [], round });
-  sendToMasters(regulator, { kind: "askPrimary", round: "" });
 }
 
 /** Takes the oldest waiting read, and others of its domain. */
@@ -107,8 +93,9 @@ function startRound(regulator: LifecycleContext): void {
 
 /** The silent members and, if t+1 others remain, those that were late. */
 function avoidedMembers({ lifecycle: { reads }, step }: LifecycleContext, domain: Domain): Set<ServerName> {
-  const silent = domain.members.filter((member) => reads.members.get(member)?.isSilent !== false);
-  const wasLate = (member: ServerName): boolean => step.now < (reads.members.get(member)?.lateAt ?? 0) + AVOID_MS;
+  const silent = domain.members.filter((member) => reads.members.get(member)?.isSilent);
+  const wasLate = (member: ServerName): boolean =>
+    step.now < (reads.members.get(member)?.lateAt ?? Number.NEGATIVE_INFINITY) + AVOID_MS;
   const slow = domain.members.filter((member) => silent.includes(member) || wasLate(member));
   return new Set(domain.members.length - slow.length > domain.faultsTolerated ? slow : silent);
 }
@@ -133,7 +120,7 @@ function sendRound(
   withTexts: boolean,
 ): void {
   const round = { id, cluster: chainClusterOf(domain), epoch: domain.epoch, point, reads, withTexts };
-  sendTo(regulator, "state-replica", member, { kind: "answerAgain", requests: [], round });
+  sendTo(regulator, "state-replica", member, { kind: "readRound", round });
 }
 
 export function askMasters(regulator: LifecycleContext, round: Round): void {
@@ -163,11 +150,8 @@ function onLate(regulator: LifecycleContext, round: Round): void {
   }
   for (const member of domain.members) {
     const results = [...round.reads.values()].map((read) => read.results.get(member));
-    const record = reads.members.get(member);
-    if (record && (!round.answered.has(member) || (round.asked.has(member) && results.includes(undefined)))) {
-      record.lateAt = now;
-      record.isSilent = true;
-    }
+    if (!round.answered.has(member) || (round.asked.has(member) && results.includes(undefined)))
+      reads.members.set(member, { lateAt: now, isSilent: true });
     if (needsResultsOf(round, member)) askForReads(regulator, round, member, true);
     // A member answers this at once, even while its test thread is busy.
     if (!round.answered.has(member)) sendRound(regulator, round, member, [], false);
@@ -181,8 +165,7 @@ function onLate(regulator: LifecycleContext, round: Round): void {
  * hang can take long to show. In an execution server it would cost that server, and the request would be quarantined.
  */
 function mayHang({ lifecycle: { reads } }: LifecycleContext, round: Round, { results }: OpenRead): boolean {
-  const isLive = (member: ServerName): boolean =>
-    round.answered.get(member) ?? reads.members.get(member)?.isSilent === false;
+  const isLive = (member: ServerName): boolean => round.answered.get(member) ?? !reads.members.get(member)?.isSilent;
   const open = round.domain.members.filter((member) => (results.get(member)?.kind ?? "failed") === "failed");
   return open.filter(isLive).length > round.domain.faultsTolerated;
 }

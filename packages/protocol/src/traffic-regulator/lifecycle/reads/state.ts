@@ -42,11 +42,8 @@ export class DerivedReads {
   readonly timeout = new AdaptiveTimeout(LATE_MS);
   /** Reads that wait for a round, oldest first. */
   queue: PendingRequest[] = [];
-  /** Only members that have ever answered. Those of an older release never do. */
+  /** The members that have ever been late. */
   readonly members = new Map<ServerName, MemberRecord>();
-  /** Whether a master has ever answered a request for confirmation. */
-  doMastersConfirm = false;
-  probedAt = Number.NEGATIVE_INFINITY;
   /** The number of rounds so far, and the start of the last. */
   started = 0;
   startedAt = Number.NEGATIVE_INFINITY;

@@ -106,7 +106,6 @@ export class TestRepairs {
       applications: { deployed: [VERSION.hash], contracts: [contract] },
       currentVersion: () => VERSION,
       failedOf: () => this.#selected,
-      checkServers: () => undefined,
       checkAsker: async () => undefined,
       needsTwoPersons: () => false,
       pauseEffects: async () => () => undefined,
