@@ -8,7 +8,7 @@ import type { AcceptanceRoutine } from "../records/application.ts";
 import type { BuiltIn } from "../records/built-in.ts";
 import { INDEX_BUILT_IN } from "./index-built-in.ts";
 
-export const BUILT_INS: readonly BuiltIn[] = [CREDENTIALS, OUTBOX_BUILT_IN, INDEX_BUILT_IN];
+const BUILT_INS: readonly BuiltIn[] = [CREDENTIALS, OUTBOX_BUILT_IN, INDEX_BUILT_IN];
 
 export const builtInHandler = (operation: string): unknown =>
   BUILT_INS.find(({ handlers = {} }) => Object.hasOwn(handlers, operation))?.handlers?.[operation];

@@ -7,9 +7,10 @@ import { jsonEqual } from "../../model/values/json-values.ts";
 import type { AcceptanceApplication } from "../records/application.ts";
 import type { AcceptanceRecord, RecordedRead, RecordedWrite } from "../records/record.ts";
 import { valueNow } from "../records/upgrades.ts";
+import type { TestedChange } from "./tested-change.ts";
 
 /** New versions must be written in this application version's schema, and keep the fields that it does not know. */
-export function schemaFailure({ contract }: AcceptanceApplication, record: AcceptanceRecord): CheckFailure | undefined {
+export function checkSchemaVersions({ contract, stored: record }: TestedChange): CheckFailure | undefined {
   if (record.isPast) return undefined;
   for (const write of record.writes) {
     const { object, after } = write;

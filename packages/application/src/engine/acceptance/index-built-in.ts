@@ -24,7 +24,12 @@ async function writeBatch(
   transaction.set(BATCH_OBJECT, batch);
 }
 
-function checkBatch({ contract, predicates, operation: { name }, view }: JudgedChange): CheckFailure | undefined {
+export function checkBatch({
+  contract,
+  predicates,
+  operation: { name },
+  view,
+}: JudgedChange): CheckFailure | undefined {
   if (name !== INDEX_BUILD_OPERATION && name !== INDEX_DROP_OPERATION) return undefined;
   const expected = nextBatch(
     contract,
@@ -52,5 +57,4 @@ const routine: AcceptanceRoutine = {
 export const INDEX_BUILT_IN: BuiltIn = {
   handlers: { [INDEX_BUILD_OPERATION]: writeBatch, [INDEX_DROP_OPERATION]: writeBatch },
   routines: { [INDEX_BUILD_OPERATION]: routine, [INDEX_DROP_OPERATION]: routine },
-  check: checkBatch,
 };

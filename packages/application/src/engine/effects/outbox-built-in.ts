@@ -9,7 +9,6 @@ import { jsonEqual } from "../../model/values/json-values.ts";
 import type { AcceptanceRoutine } from "../records/application.ts";
 import type { BuiltIn } from "../records/built-in.ts";
 import type { OutboxEffect, OutboxEntry, OutboxInput, OutboxOutput } from "../records/outbox-schemas.ts";
-import { checkEffects } from "./emitted.ts";
 import { PROVIDER_HANDLERS, PROVIDER_ROUTINES, type StoredResult } from "./provider-built-ins.ts";
 
 /** Leaves room for the reply's own brackets and commas. */
@@ -84,5 +83,4 @@ export const OUTBOX_BUILT_IN: BuiltIn = {
     "$outbox-read": { reply: readReply },
     "$outbox-record": recordRoutine,
   },
-  check: checkEffects,
 };

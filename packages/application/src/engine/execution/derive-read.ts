@@ -9,7 +9,7 @@ import { normalizedInput, readersOf, valueProblem } from "../../model/schemas/co
 import { inCurrentSchemas } from "../acceptance/current-schemas.ts";
 import { givenReply } from "../acceptance/derived.ts";
 import { dueRefusal } from "../acceptance/due-refusal.ts";
-import type { AcceptanceHelpers } from "../acceptance/run-acceptance.ts";
+import type { AcceptanceHelpers } from "../acceptance/tested-change.ts";
 import { hasAccount } from "../accounts/account-part.ts";
 import { accountRequestOf, withAccount } from "../accounts/credentials.ts";
 import { refusalProblem } from "../constraints/refusal-problem.ts";

@@ -1,6 +1,7 @@
 /** Runs the acceptance test of a change that is given as stored text. */
 import { failureIn } from "@redoubt/shared";
-import { type AcceptanceHelpers, runAcceptance } from "../acceptance/run-acceptance.ts";
+import { runAcceptance } from "../acceptance/run-acceptance.ts";
+import type { AcceptanceHelpers } from "../acceptance/tested-change.ts";
 import type { AcceptanceApplication } from "../records/application.ts";
 import type { ParseObject } from "../records/parsed-objects.ts";
 import type { AcceptanceOutcome } from "../records/record.ts";

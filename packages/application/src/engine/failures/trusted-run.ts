@@ -52,10 +52,8 @@ function ownTestFailure(steps: OperationSteps, record: AcceptanceRecord, describ
     detail: maskedFailure(contract, failure, () => record),
   });
   try {
-    const failure =
-      checkSchemas(contract, operation, record) ??
-      checkCompleteness(operation, steps.scope?.access.values() ?? [], record) ??
-      acceptFailure(steps, record);
+    const result = { contract, operation, access: [...(steps.scope?.access.values() ?? [])], record };
+    const failure = checkSchemas(result) ?? checkCompleteness(result) ?? acceptFailure(steps, record);
     return failure && bug(failure);
   } catch (error) {
     const check = error instanceof MissingEvidence ? "missing-evidence" : "acceptance-error";

@@ -2,7 +2,15 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { all, defineAcceptance, defineContract, defineExecution, emits, must, resultsIn } from "../../authoring/index.ts";
+import {
+  all,
+  defineAcceptance,
+  defineContract,
+  defineExecution,
+  emits,
+  must,
+  resultsIn,
+} from "../../authoring/index.ts";
 import { attack } from "../attack/attack.ts";
 import type { AttackReport } from "../cases/types.ts";
 import { requestsOf } from "../cluster/requests.ts";
