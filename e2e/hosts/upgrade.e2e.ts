@@ -41,7 +41,11 @@ function upgrade(host: Host) {
   host.program = redoubtProgram;
   const { output, ended } = host.start([process.execPath, host.program, "up", "--detach"]);
   const succeeded = async (): Promise<void> => expect((await ended).code, output.stderr).toBe(0);
-  const waitsFor = (name: string) => until(`${host.name} waits`, LIMIT_MS, async () => output.stderr.includes(name));
+  const waitsFor = (name: string): Promise<unknown> =>
+    Promise.race([
+      until(`${host.name} waits`, LIMIT_MS, async () => output.stderr.includes(name)),
+      ended.then(() => expect(output.stderr).toContain(name)),
+    ]);
   return { succeeded, waitsFor };
 }
 

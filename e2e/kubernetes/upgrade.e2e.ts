@@ -107,7 +107,7 @@ describe("from the last release", () => {
     return underLoad(await release.newClient("load", "127.0.0.2"), async (served) => {
       const repair = await detachVolume(unready);
       await served();
-      await release.helm("upgrade", ["--set", "logLevel=debug"]);
+      await release.helm("upgrade", ["--set", "podAnnotations.rolled=once"]);
       const held = await watchUntil("the other components", before, (pods) => {
         const replaced = pods.filter((pod) => isReplaced(pod) && (pod.isReady || pod.name === unready.name));
         return replaced.length === PODS - healthy(before).length;

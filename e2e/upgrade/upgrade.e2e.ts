@@ -34,17 +34,23 @@ const SERVER_DOWN = /^(state-master|state-replica|execution-server|traffic-regul
 const RELEASE = process.env.E2E_RELEASE ?? FIRST_RELEASE;
 const CHECKS_CONSOLE_USERS = ![FIRST_RELEASE, "742ba4d", "ff5652bd"].includes(RELEASE);
 
+/** Releases before 0.3.0 have other names for these commands. */
+const HAS_FORMER_NAMES = !CHECKS_CONSOLE_USERS || RELEASE === "740c09da";
+
 /** What people see of the cluster besides its service: an attack that was caught and its sender, a degree that was changed. */
-const recordsOf = async (cluster: Cluster) => ({
+const recordsOf = async (cluster: Cluster, hasFormerNames = false) => ({
   quarantine: await cluster.redoubt("quarantine", "list"),
   clients: (await cluster.redoubt("client", "list")).map(({ client, createdAt, blocked }: Json) => ({
     client,
     createdAt,
     blocked,
   })),
-  hosts: await cluster.redoubt("hosts"),
+  hosts: await cluster.redoubt(hasFormerNames ? "hosts" : "block", "list"),
   degrees: Object.fromEntries(
-    (await cluster.redoubt("degree", "get")).map(({ component, wanted }: Json) => [component, wanted]),
+    (await cluster.redoubt("degree", hasFormerNames ? "get" : "show")).map(({ component, wanted }: Json) => [
+      component,
+      wanted,
+    ]),
   ),
 });
 
@@ -59,7 +65,7 @@ async function makeRecords(old: Cluster, client: Caller) {
   });
   expect(answer).toBe(403);
   await old.redoubt("degree", "apply", "execution-server", "--count", String(EXECUTION_SERVERS));
-  const records = await recordsOf(old);
+  const records = await recordsOf(old, HAS_FORMER_NAMES);
   expect([records.quarantine.length, records.hosts.length]).toStrictEqual([1, 1]);
   return records;
 }

@@ -138,7 +138,11 @@ async function replaceServers(replacement: Replacement, running: RunningCluster,
         if (!ages) return "the configuration manager does not answer";
         left = olderThan(ages, since);
         const isWhole = ages.every(({ name, state }) => state === "up" || !before.includes(name));
-        return left.length < before.length && isWhole ? undefined : `${before.join(", ")}: no new process`;
+        if (left.length < before.length && isWhole) return undefined;
+        const waits = ages.flatMap(({ name, renewal }) =>
+          before.includes(name) && renewal ? `${name}: ${renewal}` : [],
+        );
+        return waits.join("; ") || `${before.join(", ")}: no new process`;
       });
       print(`replaced ${before.filter((name) => !left.includes(name)).join(", ")}`);
     }

@@ -84,7 +84,7 @@ test.each<[string, Change, string]>([
   ["state-master-2", { incarnation: "2", counters: { databaseUp: 0 } }, "its database is not open yet"],
   ["state-master-1", { counters: { databaseAnswers: 0 } }, "its database does not answer"],
   ["state-master-2", { role: "learner", counters: { votes: 0 } }, "it is copying data"],
-  ["state-master-2", { counters: { rebuilding: 1 } }, "it is copying data"],
+  ["state-master-2", { counters: { votes: 0 } }, "it is copying data"],
   ["state-master-2", { incarnation: "2", counters: { decidedThrough: 1_500 } }, "it is 100000 slots behind"],
   ["state-master-2", { incarnation: "2", counters: { backlog: 9_000 } }, "its database is 9000 slots behind"],
   ["state-replica-2", { role: "learner" }, "it is copying data"],

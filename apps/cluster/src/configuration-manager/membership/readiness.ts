@@ -1,6 +1,5 @@
 /**
- * Why a running server could not take over from one that fails (docs/operate/monitoring.md#ready-to-take-over). A counter
- * that a server of an earlier release does not report counts as in order.
+ * Why a running server could not take over from one that fails (docs/operate/monitoring.md#ready-to-take-over).
  */
 import type { ServerComponent } from "@redoubt/protocol";
 import type { ServerHealthMessage, ServerName, TaskProgress } from "@redoubt/shared";
@@ -112,13 +111,11 @@ export class Readiness {
     const { server, component, health } = view;
     // An execution server's report is untrusted, and it has no state to catch up on.
     if (!health || component === "execution-server") return undefined;
-    const { databaseUp, databaseAnswers, votes, rebuilding, fillsDatabase, canClaimLease } = health.counters;
+    const { databaseUp, databaseAnswers, votes, canClaimLease } = health.counters;
     const { log, database, isDetached } = this.#progress.get(view) ?? {};
     if (databaseUp === 0) return "its database is not open yet";
     if (databaseAnswers === 0) return "its database does not answer";
-    // A master of an earlier release stops voting while it fills its database.
-    if (health.role === "learner" || votes === 0 || (rebuilding === 1 && fillsDatabase !== 1))
-      return "it is copying data from the other servers";
+    if (health.role === "learner" || votes === 0) return "it is copying data from the other servers";
     if (view.progress?.task === "database" && !view.progress.isAdvancing) return "the copy of its database has stalled";
     if (component === "state-replica" && !this.#isAdmitted(server)) return "the masters do not count it as a member";
     if (log?.behind !== undefined) return `it is ${slots(log.behind)} behind the masters' leader`;

@@ -35,6 +35,7 @@ export function podsOf(parts: Parts): Pods | undefined {
   const common = { release, api, membership, incidents, log: server.log };
   const rollout = new Rollout({
     ...common,
+    gate: parts.gate,
     isReady: async (pod) => (await readyProcessOf(parts, pod)) !== undefined,
     isOfOtherRevision: async (pod) => {
       const agent = nodes.get(pod);

@@ -3,9 +3,10 @@
  * pods are ready. It uses evictions, so the disruption budget also counts a drain that runs at the same time.
  * Pods of another protocol revision cannot work with their successors, so they are all deleted at once.
  */
-import { SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared";
+import { SERVER_COMPONENTS, type ServerComponent, type ServerName } from "@redoubt/shared";
 import type { KubernetesApi, PodState } from "../../../adapters/kubernetes/index.ts";
 import { type HelmRelease, statefulSetOf } from "../../../runtime/configuration/helm-release.ts";
+import type { DisruptionGate } from "../../membership/disruption-gate.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { ProblemKind } from "./problem-incident.ts";
 import type { UpkeepTask } from "./upkeep.ts";
@@ -25,6 +26,7 @@ export interface RolloutParts {
   readonly release: HelmRelease;
   readonly api: Pick<KubernetesApi, "statefulSet" | "pod" | "evictPod" | "deletePod">;
   readonly membership: Pick<Membership, "of">;
+  readonly gate: Pick<DisruptionGate, "obstacleTo">;
   readonly log: { info(details: object, message: string): void };
   /** The manager's own view, which the kubelet's probe follows only after some seconds. */
   readonly isReady: (pod: string) => Promise<boolean>;
@@ -35,6 +37,7 @@ export interface RolloutParts {
 
 interface Member {
   readonly name: string;
+  readonly server: ServerName;
   readonly pod: PodState | undefined;
   readonly isReady: boolean;
 }
@@ -76,12 +79,14 @@ export class Rollout implements UpkeepTask {
   }
 
   async #advance(component: ServerComponent, nowMs: number): Promise<string[]> {
-    const { api, release, log } = this.#parts;
+    const { api, release, gate, log } = this.#parts;
     const set = await api.statefulSet(statefulSetOf(release, component));
     if (set?.revision !== undefined && !set.isUpdated) {
       const members = await this.#membersOf(component);
       const next = nextOf(members, set.revision);
-      if (!next?.pod || !(await api.evictPod(next.name, next.pod.uid))) return this.#wait(component, members, nowMs);
+      const obstacle = next && next.pod?.state !== "pending" ? gate.obstacleTo([next.server], "restart") : undefined;
+      if (!next?.pod || obstacle || !(await api.evictPod(next.name, next.pod.uid)))
+        return this.#wait(component, members, nowMs, obstacle?.detail);
       log.info({ pod: next.name }, "evicted an outdated pod");
     }
     this.#waitingSinceMs.delete(component);
@@ -111,18 +116,19 @@ export class Rollout implements UpkeepTask {
   #membersOf(component: ServerComponent): Promise<Member[]> {
     const { api, membership, isReady } = this.#parts;
     return Promise.all(
-      membership.of(component).map(async ({ node: name }) => {
+      membership.of(component).map(async ({ node: name, server }) => {
         const pod = await api.pod(name);
-        return { name, pod, isReady: pod?.state === "ready" && (await isReady(name)) };
+        return { name, server, pod, isReady: pod?.state === "ready" && (await isReady(name)) };
       }),
     );
   }
 
-  #wait(component: ServerComponent, members: readonly Member[], nowMs: number): string[] {
+  #wait(component: ServerComponent, members: readonly Member[], nowMs: number, obstacle?: string): string[] {
     const sinceMs = this.#parts.isRecovering(component) ? nowMs : (this.#waitingSinceMs.get(component) ?? nowMs);
     this.#waitingSinceMs.set(component, sinceMs);
     if (nowMs - sinceMs < ROLLOUT_WAIT_LIMIT_MS) return [];
     const set = statefulSetOf(this.#parts.release, component);
+    if (obstacle !== undefined) return [`${set} cannot spare a pod: ${obstacle}.`];
     const unready = members.filter(({ isReady }) => !isReady).map(({ name }) => name);
     if (unready.length === 0)
       return [`${set} has outdated pods. For the cause, run kubectl describe statefulset,poddisruptionbudget ${set}.`];

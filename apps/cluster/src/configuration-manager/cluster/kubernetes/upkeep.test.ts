@@ -21,7 +21,7 @@ describe("an upgrade", () => {
   /** Each pod is "REVISION STATE". A `lagging` pod is ready for the kubelet, but not for the manager. A third word marks another protocol revision. */
   function rolloutOf(
     pods: string[],
-    { areManagersUpdated = true, isAllowed = true, isRecovering = false } = {},
+    { areManagersUpdated = true, isAllowed = true, isRecovering = false, obstacle = "" } = {},
   ): Rollout {
     const wordsOf = (name: string) => pods[Number(name.at(-1)) - 1]?.split(" ") ?? [];
     return new Rollout({
@@ -30,6 +30,7 @@ describe("an upgrade", () => {
       log,
       isReady: async (name) => wordsOf(name)[1] === "ready",
       isOfOtherRevision: async (name) => wordsOf(name)[2] === "foreign",
+      gate: { obstacleTo: () => (obstacle ? { state: "working", detail: obstacle } : undefined) },
       isRecovering: () => isRecovering,
       api: {
         statefulSet: async (name) => ({
@@ -73,6 +74,13 @@ describe("an upgrade", () => {
   ])("across protocol revisions, with the pods %j, deletes %j at once", async (pods, deleted) => {
     await rolloutOf(pods).step(0);
     expect(calls.sort()).toEqual(deleted.map((number) => `delete r-replica-${number}`));
+  });
+
+  test("evicts no pod that the gate holds back, and names its reason", async () => {
+    const rollout = rolloutOf(["old ready", "old ready", "old ready"], { obstacle: "the masters have no primary" });
+    await rollout.step(0);
+    expect(await rollout.step(ROLLOUT_WAIT_LIMIT_MS)).toEqual([expect.stringContaining("have no primary")]);
+    expect(calls).toEqual([]);
   });
 
   test("waits without a limit for a pod that makes progress", async () => {
