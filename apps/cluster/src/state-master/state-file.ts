@@ -18,7 +18,7 @@ import type { OnReplayed, StoreBase } from "../runtime/checkpoints/checkpoints.t
 
 /** Identifies a master's checkpoint state and the core's format. Increment the number when the format changes. */
 export const CHECKPOINT_OWNER = "state-master 2";
-/** Its files hold heads and outcomes within the checkpoint, after a part that counts the others. */
+/** Up to data format 15. The core converts such a checkpoint, and the first commit replaces its file. */
 const FORMER_OWNER = "state-master 1";
 /** The file is replaced when the journal behind it has reached this share of its size, and at least one segment. */
 const JOURNAL_SHARE = 0.75;
@@ -62,8 +62,8 @@ export class StateFile implements StoreBase {
         await this.#store.clear();
       }
     }
-    this.#isWanted = this.#journal.statistics.firstRecord > 0;
     const former = isStoreEmpty ? await this.#journal.loadCheckpoint(FORMER_OWNER) : undefined;
+    this.#isWanted = former !== undefined || this.#journal.statistics.firstRecord > 0;
     return former && { through: former.through, parts: former.parts.slice(1) };
   }
 

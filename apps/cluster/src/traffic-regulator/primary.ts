@@ -16,7 +16,7 @@ import { recordCodec } from "../runtime/record-codec.ts";
 import type { HealthPart, ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { journalCounters, openServerJournal } from "../server-base/component.ts";
 import type { Takeover } from "./standby.ts";
-import { checkpointOptions } from "./checkpoint-options.ts";
+import { checkpointOptions, migrateCheckpoints } from "./checkpoint-options.ts";
 import type { ClientListener } from "./client-listener.ts";
 import { step } from "./copied-logs.ts";
 import type { LookUpRequest } from "./http/client-api.ts";
@@ -95,6 +95,7 @@ export class PrimaryRegulator {
     const { copy, replaces } = takeover ?? {};
     const core = copy?.core ?? createCore();
     const journal = copy?.journal ?? (await openServerJournal(server, { mayBeCut: true }));
+    if (!copy) await migrateCheckpoints(journal);
     const primary = new PrimaryRegulator(parts, core, journal);
     server.onStop(() => primary.#driver.stop());
     if (replaces !== undefined) step(core, { kind: "succeed", epoch: replaces, records: copy ? journal.records : 0 });

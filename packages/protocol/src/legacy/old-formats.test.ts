@@ -2,7 +2,8 @@ import { type ChangeRecord, decodeLaidOut, encodeLaidOut, type ToStateReplica } 
 import { describe, expect, it } from "vitest";
 import type { MasterCommand } from "../state-master/commands.ts";
 import { MasterContext } from "../state-master/context.ts";
-import { packMetadata, unpackMetadata } from "../state-master/metadata/metadata-checkpoint.ts";
+import { convertMetadata } from "../state-master/former-checkpoint.ts";
+import { unpackMetadata } from "../state-master/metadata/metadata-checkpoint.ts";
 import { MetadataRun, opening } from "../state-master/metadata/metadata.test-support.ts";
 import { digestMetadata } from "../state-master/metadata/metadata.ts";
 import { memorySpace } from "../state-master/metadata/table-space.ts";
@@ -49,10 +50,10 @@ describe("from before batches", () => {
 
   it("commands give the same decisions, versions, C2 and metadata", () => expectOldEffects(new MetadataRun()));
 
-  it("the masters' metadata with survivors is restored, saved again, and continues as it did", () => {
+  it("the masters' metadata with survivors is converted, and continues as it did", () => {
     const run = new MetadataRun();
     const space = memorySpace();
-    run.state = unpackMetadata(nodeHasher, packMetadata(unpackMetadata(nodeHasher, metadata.blocks, space)), space);
+    run.state = unpackMetadata(nodeHasher, convertMetadata(nodeHasher, metadata.blocks, space), space);
     run.slot = metadata.slot;
     expect([...run.state.survivors.keys()]).toEqual(pending.map(({ digest }) => digest));
     expectOldEffects(run);

@@ -25,21 +25,20 @@ interface PackedCore {
 }
 
 export interface CoreCheckpoint extends PackedCore {
-  /** Release 0.2.0 and older wrote none. */
-  readonly outline?: Outline;
+  readonly outline: Outline;
   readonly metadata: readonly Uint8Array[];
 }
 
-export const packCore = ({ outline, metadata, ...core }: Required<CoreCheckpoint>): Uint8Array[] =>
+/** What a master restores or installs. */
+export type LoadedCore = Omit<CoreCheckpoint, "outline"> & { readonly outline: Pick<Outline, "prefix" | "obsolete"> };
+
+export const packCore = ({ outline, metadata, ...core }: CoreCheckpoint): Uint8Array[] =>
   packBlocks([packJson(outline), ...packWithBytes(core), ...metadata]);
 
 export function unpackCore(parts: readonly Uint8Array[]): CoreCheckpoint {
-  const blocks = unpackBlocks(parts);
-  const [first, core, bytes, ...metadata] = blocks;
+  const [first, core, bytes, ...metadata] = unpackBlocks(parts);
   assert(first && core, "a checkpoint begins with the core's own blocks");
-  const head = unpackJson(first) as Outline | PackedCore;
-  if ("applied" in head) return { ...head, metadata: blocks.slice(1) };
-  return { ...(unpackJson(core, bytes) as PackedCore), outline: head, metadata };
+  return { ...(unpackJson(core, bytes) as PackedCore), outline: unpackJson(first) as Outline, metadata };
 }
 
 export const outlineOf = (parts: SnapshotParts): Outline => unpackJson(parts.at(1) as Uint8Array) as Outline;

@@ -17,9 +17,14 @@ const NEAR_SLOTS = 2_048;
 export interface PackedRows {
   readonly after: Slot;
   readonly last: Slot;
-  /** Release 0.2.0 and older left the versions in `rows`. */
-  readonly rows: readonly (ApplyEffect & { readonly packed?: PackedVersions })[];
+  readonly rows: readonly (ApplyEffect & { readonly packed: PackedVersions })[];
 }
+
+export const packRow = (row: ApplyEffect): PackedRows["rows"][number] => ({
+  ...row,
+  rows: { ...row.rows, versions: [] },
+  packed: packVersions(row.rows.versions),
+});
 
 /** A summary takes up to four times its length once it is decoded. */
 const SUMMARY_BYTES_PER_WEIGHT = 256;
@@ -120,21 +125,17 @@ export class RowBacklog {
   }
 
   pack(): PackedRows {
-    const rows = this.#rows.map((row) => ({
-      ...row,
-      rows: { ...row.rows, versions: [] },
-      packed: packVersions(row.rows.versions),
-    }));
-    return { after: this.after, last: this.last, rows };
+    return { after: this.after, last: this.last, rows: this.#rows.map(packRow) };
   }
 
   /** Returns the rows to emit again. */
   load({ after, last, rows }: PackedRows): readonly ApplyEffect[] {
     this.after = after;
     this.last = last;
-    this.#rows = rows.map(({ packed, ...row }) =>
-      packed ? { ...row, rows: { ...row.rows, versions: unpackVersions(packed) } } : row,
-    );
+    this.#rows = rows.map(({ packed, ...row }) => ({
+      ...row,
+      rows: { ...row.rows, versions: unpackVersions(packed) },
+    }));
     this.#weight = this.#rows.reduce((weight, row) => weight + weightOf(row), 0);
     return this.#rows;
   }

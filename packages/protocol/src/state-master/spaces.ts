@@ -47,7 +47,7 @@ export class Spaces {
     return { prefix: this.#prefix, obsolete: [...this.#others] };
   }
 
-  load({ prefix, obsolete }: Outline): void {
+  load({ prefix, obsolete }: Pick<Outline, "prefix" | "obsolete">): void {
     this.#prefix = prefix;
     this.#others = new Set(obsolete);
   }

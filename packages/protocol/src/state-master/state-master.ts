@@ -15,9 +15,10 @@ import { type Checkpoint, type Instant, type Sender, send } from "../core.ts";
 import { slotsToApply } from "./apply-pace.ts";
 import { commandBytes, type MasterCommand } from "./commands.ts";
 import { MASTER_TIMES, MasterContext } from "./context.ts";
-import { type CoreCheckpoint, packCore, unpackCore } from "./core-checkpoint.ts";
+import { type LoadedCore, packCore, unpackCore } from "./core-checkpoint.ts";
 import { intactRecords } from "./damaged-votes.ts";
 import { DecisionStream, Followers, PACKED_BYTES_MAX } from "./decision-stream.ts";
+import { convertCore } from "./former-checkpoint.ts";
 import { PART_BYTES_MAX } from "./metadata/checkpoint-blocks.ts";
 import { applyCommand, describePlacement, digestMetadata } from "./metadata/metadata.ts";
 import { packMetadata, unpackMetadata } from "./metadata/metadata-checkpoint.ts";
@@ -116,7 +117,7 @@ class StateMasterCore implements StateMaster {
   #take(input: StateMasterInput): void {
     switch (input.kind) {
       case "restore":
-        this.#restore(unpackCore(input.checkpoint));
+        this.#restore(this.#unpack(input.checkpoint));
         break;
       case "replay":
         this.#replay(input);
@@ -241,15 +242,19 @@ class StateMasterCore implements StateMaster {
     return { through: paxos.records, parts };
   }
 
-  #restore(core: CoreCheckpoint): void {
-    if (core.outline) this.#spaces.load(core.outline);
+  #unpack(parts: readonly Uint8Array[]): LoadedCore {
+    return convertCore(this.#context.state.hasher, parts, this.#spaces.current) ?? unpackCore(parts);
+  }
+
+  #restore(core: LoadedCore): void {
+    this.#spaces.load(core.outline);
     const { paxos, rows } = this.#load(core);
     assert(paxos, "a checkpoint holds the state of the consensus");
     this.#paxos.restore(paxos);
     this.#effects.push(...this.#rows.load(rows));
   }
 
-  #load(core: CoreCheckpoint): CoreCheckpoint {
+  #load(core: LoadedCore): LoadedCore {
     this.#context.state = unpackMetadata(this.#context.state.hasher, core.metadata, this.#spaces.current);
     this.#context.applied = core.applied;
     this.#stream.load(core.stream);
@@ -333,7 +338,7 @@ class StateMasterCore implements StateMaster {
     const installed = this.#paxos.takeInstalled();
     if (installed) {
       this.#spaces.install(installed);
-      const { rows, applied } = this.#load(unpackCore(installed.parts));
+      const { rows, applied } = this.#load(this.#unpack(installed.parts));
       assert(applied === installed.through, "a snapshot is of the slot that it was offered for");
       this.#effects.push(...this.#rows.install(rows));
     }

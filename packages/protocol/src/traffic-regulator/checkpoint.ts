@@ -31,7 +31,7 @@ const FORMAT = "redoubt traffic regulator checkpoint 1";
 const ENTRIES_PER_TEXT = 500;
 const LIST_MAX = 10_000_000;
 
-interface SmallState {
+export interface SmallState {
   readonly configuration: Extract<RegulatorRecord, { kind: "configuration" }>["configuration"] | null;
   readonly placement: Extract<RegulatorRecord, { kind: "placement" }> | null;
   readonly genesisVersions: readonly string[];
@@ -39,34 +39,31 @@ interface SmallState {
   readonly quarantine: ReturnType<RegulatorState["attribution"]["quarantine"]["export"]>;
   readonly facts: ReturnType<RegulatorState["logs"]["facts"]["export"]>;
   readonly unqualified: ReturnType<RegulatorState["logs"]["exportInvalid"]>;
-  /** Absent in checkpoints that predate held requests. */
-  readonly held?: readonly HeldEntry[];
-  /** Absent before data format 18. */
-  readonly laterRuns?: readonly LaterRun[];
-  readonly resends?: ReturnType<RegulatorState["logs"]["resends"]["export"]>;
-  readonly learning?: SavedLessons;
-  readonly seeds?: SeedGeneration;
+  readonly held: readonly HeldEntry[];
+  readonly laterRuns: readonly LaterRun[];
+  readonly resends: ReturnType<RegulatorState["logs"]["resends"]["export"]>;
+  readonly learning: SavedLessons;
+  readonly seeds: SeedGeneration;
 }
 
 /**
  * State that also grows without journal records, so a replay may recover less. It only makes the regulator stricter.
  */
-interface CautionState {
+export interface CautionState {
   readonly orders: readonly string[];
   readonly discarded: readonly string[];
   readonly quota: ReturnType<RegulatorState["lifecycle"]["quota"]["export"]>;
   readonly versions: ReturnType<RegulatorState["attribution"]["versions"]["export"]>;
   readonly circuits: ReturnType<RegulatorState["attribution"]["breaker"]["export"]>;
   readonly recognised: readonly string[];
-  /** Absent in checkpoints of earlier versions. */
-  readonly assignments?: ReturnType<typeof exportAssignments>;
-  readonly learning?: SavedObservations;
-  readonly inputs?: readonly LoggedInput[];
+  readonly assignments: ReturnType<typeof exportAssignments>;
+  readonly learning: SavedObservations;
+  readonly inputs: readonly LoggedInput[];
   /** Pending requests that must pass a shadow run before another attempt. */
-  readonly failed?: readonly RequestId[];
+  readonly failed: readonly RequestId[];
 }
 
-interface Pending {
+export interface Pending {
   readonly record: AdmittedRecord;
   readonly attempt: number;
 }
@@ -138,9 +135,9 @@ export function restoreCheckpoint(
   const { logs } = regulator;
   regulator.attribution.quarantine.restore(small.quarantine);
   regulator.logs.facts.restoreAll(small.facts);
-  if (small.seeds) logs.seeds = small.seeds;
+  logs.seeds = small.seeds;
   logs.restoreInvalid(small.unqualified);
-  for (const entry of small.held ?? []) logs.restoreHeld(entry);
+  for (const entry of small.held) logs.restoreHeld(entry);
   for (const { record, attempt } of readEntries<Pending>(reader)) {
     const request = recoverRequest(regulator, record);
     request.attempt = attempt;
@@ -150,9 +147,8 @@ export function restoreCheckpoint(
   logs.restoreVerified(reader);
   for (const entry of readEntries<Parameters<typeof logs.restoreMalformed>[0]>(reader)) logs.restoreMalformed(entry);
   reader.end();
-  for (const run of small.laterRuns ?? []) logs.laterRuns.add(run);
-  if (!small.laterRuns) logs.linkEarlierRuns(regulator.dependencies.hasher);
-  logs.resends.restore(small.resends ?? []);
+  for (const run of small.laterRuns) logs.laterRuns.add(run);
+  logs.resends.restore(small.resends);
   const carefulReader = new ByteReader(memory);
   const careful = JSON.parse(carefulReader.text()) as CautionState;
   for (const order of careful.orders) regulator.orders.add(order);
@@ -161,9 +157,9 @@ export function restoreCheckpoint(
   regulator.attribution.versions.restore(careful.versions);
   for (const circuit of careful.circuits) regulator.attribution.breaker.restore(circuit);
   for (const client of careful.recognised) regulator.attribution.recognised.add(client);
-  restoreAssignments(regulator, careful.assignments ?? []);
-  logs.inputs.restore(careful.inputs ?? []);
-  for (const requestId of careful.failed ?? []) noteFailed(regulator, requestId);
+  restoreAssignments(regulator, careful.assignments);
+  logs.inputs.restore(careful.inputs);
+  for (const requestId of careful.failed) noteFailed(regulator, requestId);
   restoreLearning(regulator, small.learning, careful.learning);
   logs.seen.restore(carefulReader);
   carefulReader.end();
@@ -177,7 +173,7 @@ export function isSameState(one: Checkpoint, other: Checkpoint): boolean {
   return left.length === right.length && left.every((byte, index) => byte === right[index]);
 }
 
-function writeEntries<Entry>(writer: ByteWriter, entries: Iterable<Entry>): void {
+export function writeEntries<Entry>(writer: ByteWriter, entries: Iterable<Entry>): void {
   const texts: string[] = [];
   let batch: Entry[] = [];
   const close = (): void => {
@@ -192,5 +188,5 @@ function writeEntries<Entry>(writer: ByteWriter, entries: Iterable<Entry>): void
   writer.list(texts, (text) => writer.text(text));
 }
 
-const readEntries = <Entry>(reader: ByteReader): Entry[] =>
+export const readEntries = <Entry>(reader: ByteReader): Entry[] =>
   reader.list(() => JSON.parse(reader.text()) as Entry[], LIST_MAX).flat();

@@ -83,6 +83,3 @@ export const unpackJson = (block: Uint8Array, bytes?: Uint8Array): unknown =>
     if ("$map" in item) return new Map(item.$map as [unknown, unknown][]);
     return "$set" in item ? new Set(item.$set as unknown[]) : item;
   });
-
-/** Doubles in this machine's byte order. */
-export const numbersOf = (bytes: Uint8Array): Float64Array => new Float64Array(bytes.slice().buffer);

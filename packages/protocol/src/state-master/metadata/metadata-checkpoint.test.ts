@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
-import { packJson } from "./checkpoint-blocks.ts";
 import { MetadataRun, opening } from "./metadata.test-support.ts";
 import { packMetadata, unpackMetadata } from "./metadata-checkpoint.ts";
 
@@ -32,13 +31,5 @@ describe("metadata in a checkpoint", () => {
     expect(run.apply({ ...claim, pause }, { ...claim, pause: { version: 4 } }).decisions).toEqual([]);
     run.apply({ ...claim, nonce: "second" }, { ...claim, pause: { version: 6 } });
     expect(unpackMetadata(nodeHasher, packMetadata(run.state)).pause).toEqual(pause);
-  });
-
-  test("is read as earlier versions wrote it", () => {
-    const { state } = begun();
-    const { hasher: _, heads: __, outcomes: ___, ...small } = state;
-    const restored = unpackMetadata(nodeHasher, [packJson(small), ...packMetadata(state).slice(1)]);
-    expect(restored.clusters).toEqual(state.clusters);
-    expect(restored.clusters[0]?.settled).toBe(restored.clusters[9]?.settled);
   });
 });

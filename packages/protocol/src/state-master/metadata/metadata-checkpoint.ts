@@ -3,9 +3,9 @@
  * generically, and clusters as references to the few epoch terms that they share. The terms of one epoch are
  * restored as a single object, because the state compares them by identity.
  */
-import { assert, DIGEST_BYTES, type Digest, type Epoch } from "@redoubt/shared";
+import { assert, type Digest, type Epoch } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
-import { numbersOf, packJson, unpackJson } from "./checkpoint-blocks.ts";
+import { packJson, unpackJson } from "./checkpoint-blocks.ts";
 import type { PackedHeads } from "./head-table.ts";
 import {
   type ClusterRecord,
@@ -14,18 +14,17 @@ import {
   type MetadataState,
   type OpenEpoch,
 } from "./metadata-state.ts";
-import type { GenerationTimes, PackedOutcomes } from "./outcome-table.ts";
-import { readDigest } from "./packed-digests.ts";
+import type { PackedOutcomes } from "./outcome-table.ts";
 import type { TableSpace } from "./table-space.ts";
 
-type Tables =
-  | { readonly heads: PackedHeads; readonly outcomes: PackedOutcomes }
-  /** Release 0.2.0 and older: the tables' contents follow in further blocks. */
-  | { readonly generations: readonly GenerationTimes[] };
+interface Tables {
+  readonly heads: PackedHeads;
+  readonly outcomes: PackedOutcomes;
+}
 
 type Small = Omit<MetadataState, "hasher" | "heads" | "outcomes" | "clusters"> & { readonly clusters: PackedClusters };
 
-interface PackedClusters {
+export interface PackedClusters {
   readonly terms: readonly EpochTerms[];
   /** Per cluster: the opened epoch, the settled epoch and the head. */
   readonly records: readonly (readonly [Epoch, Epoch, Digest])[];
@@ -37,42 +36,15 @@ export function packMetadata({ hasher: _, heads, outcomes, clusters, ...others }
 }
 
 export function unpackMetadata(hasher: Hasher, blocks: readonly Uint8Array[], space?: TableSpace): MetadataState {
-  const [small, second, ...contents] = blocks;
+  const [small, second] = blocks;
   assert(small && second, "a checkpoint holds all blocks of the metadata");
-  // Checkpoints from before batches also hold the keys of the masters' HMAC, which nothing uses any more.
-  const {
-    clusters: packed,
-    mastersKeys: _,
-    ...others
-  } = unpackJson(small) as Small & { readonly mastersKeys?: unknown };
-  // Checkpoints of earlier versions hold each cluster's terms beside it.
-  const clusters = unpackClusters(Array.isArray(packed) ? packClusters(packed) : packed);
-  const state: MetadataState = { ...createMetadataState(hasher, space), ...others, clusters };
+  const { clusters, ...others } = unpackJson(small) as Small;
+  const state: MetadataState = { ...createMetadataState(hasher, space), ...others, clusters: unpackClusters(clusters) };
   shareTerms(state);
-  const tables = unpackJson(second) as Tables;
-  if ("generations" in tables) fillTables(state, tables.generations, contents);
-  else {
-    state.heads.load(tables.heads);
-    state.outcomes.load(tables.outcomes);
-  }
+  const { heads, outcomes } = unpackJson(second) as Tables;
+  state.heads.load(heads);
+  state.outcomes.load(outcomes);
   return state;
-}
-
-function fillTables(state: MetadataState, generations: readonly GenerationTimes[], blocks: Uint8Array[]): void {
-  const [objects, packedNumbers, digests, ...rows] = blocks;
-  assert(objects && packedNumbers && digests, "a checkpoint holds all blocks of the heads");
-  assert(generations.length === rows.length, "a checkpoint holds all generations of outcomes");
-  const numbers = numbersOf(packedNumbers);
-  for (const [row, object] of (unpackJson(objects) as string[]).entries()) {
-    state.heads.set(object, {
-      number: numbers[3 * row] as number,
-      epoch: numbers[3 * row + 1] as number,
-      c1: readDigest(digests, 2 * row * DIGEST_BYTES),
-      c2: readDigest(digests, (2 * row + 1) * DIGEST_BYTES),
-      slot: numbers[3 * row + 2] as number,
-    });
-  }
-  for (const [index, times] of generations.entries()) state.outcomes.addGeneration(times, rows[index] as Uint8Array);
 }
 
 function packClusters(clusters: readonly ClusterRecord[]): PackedClusters {
@@ -84,7 +56,7 @@ function packClusters(clusters: readonly ClusterRecord[]): PackedClusters {
   };
 }
 
-function unpackClusters({ terms, records }: PackedClusters): ClusterRecord[] {
+export function unpackClusters({ terms, records }: PackedClusters): ClusterRecord[] {
   const byEpoch = new Map(terms.map((each) => [each.epoch, each]));
   return records.map(([openedEpoch, settledEpoch, head]) => {
     const opened = byEpoch.get(openedEpoch);

@@ -195,7 +195,7 @@ export class OutcomeTable {
     else place(newest.index, hashOf(this.#row, 0), newest.count);
   }
 
-  /** Appends a generation from a checkpoint of release 0.2.0 or older. */
+  /** Appends a generation whose rows are encoded already. */
   addGeneration(times: GenerationTimes, rows: Uint8Array): void {
     const generation = this.#begin(times);
     for (let at = 0; at < rows.length; at += ROW_BYTES) {

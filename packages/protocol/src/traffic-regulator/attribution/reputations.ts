@@ -27,10 +27,9 @@ interface Reputation {
 type Visit = [principal: string, at: number];
 
 export interface SavedStandings {
-  /** `since` is absent in checkpoints of earlier versions, and so are `addresses` and `firstAt`. */
-  readonly verified: [principal: string, count: number, since?: number][];
+  readonly verified: [principal: string, count: number, since: number][];
   readonly distrusted: [principal: string, until: number][];
-  readonly addresses?: [address: string, visits: Visit[]][];
+  readonly addresses: [address: string, visits: Visit[]][];
   readonly firstAt?: number | undefined;
 }
 
@@ -115,11 +114,11 @@ export class Reputations {
     };
   }
 
-  restore({ verified, distrusted, addresses = [], firstAt }: SavedStandings): void {
-    for (const [principal, count, since = 0] of verified) this.#put(principal, { count, since });
+  restore({ verified, distrusted, addresses, firstAt }: SavedStandings): void {
+    for (const [principal, count, since] of verified) this.#put(principal, { count, since });
     for (const [principal, until] of distrusted) this.#distrustedUntil.set(principal, until);
     for (const [address, visits] of addresses) this.#addresses.set(address, visits);
-    this.#firstAt = firstAt ?? (verified.length > 0 ? 0 : undefined);
+    this.#firstAt = firstAt;
   }
 }
 

@@ -119,13 +119,11 @@ export const saveObservations = ({
   sample: sample.export(),
 });
 
-/** Checkpoints of earlier versions have neither part. */
 export function restoreLearning(
   { learning, attribution }: LearningContext,
-  lessons: SavedLessons | undefined,
-  observations: SavedObservations | undefined,
+  lessons: SavedLessons,
+  observations: SavedObservations,
 ): void {
-  if (!lessons || !observations) return;
   for (const signature of lessons.signatures) learning.signatures.put(signature);
   for (const report of lessons.reports) learning.reports.set(report.requestId, report);
   learning.signatures.restoreHits(observations.hits);

@@ -9,7 +9,8 @@
  */
 
 export type { HeldEntry, MalformedEntry } from "./held-requests.ts";
-export { type LaterRun, RERUN_KEY_PREFIX, type RequestIdentity } from "./later-runs.ts";
+export { KeyIndex } from "./key-index.ts";
+export { type LaterRun, LaterRuns, RERUN_KEY_PREFIX, type RequestIdentity } from "./later-runs.ts";
 export type {
   AcceptanceVote,
   ApplicationFault,
@@ -26,7 +27,7 @@ export type {
 export { earlierIdOf, keyedIdOf, plainIdOf, requestIdOf } from "./request-ids.ts";
 export { RequestLogs } from "./request-logs.ts";
 export { nameOfSent } from "./resends.ts";
-export { generationAt } from "./seed-generation.ts";
+export { FIRST_GENERATION, generationAt } from "./seed-generation.ts";
 export { countFailure, note, noteAnswered, noteById, reportEvent } from "./state.ts";
 export { RequestTrace } from "./traces.ts";
 export { isHiddenAsInternal, type VerifiedEntry } from "./verified-log.ts";

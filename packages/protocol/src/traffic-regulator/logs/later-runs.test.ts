@@ -1,5 +1,7 @@
 import type { RequestId, ReviewDecision, ReviewEffects } from "@redoubt/shared";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { nodeHasher } from "../../testing/hasher.test-support.ts";
+import { convertCheckpoint } from "../former-checkpoint.ts";
 import { application } from "../stage-cast.test-support.ts";
 import { configurationOf, type Dispatched, fails, SERVERS, Stage } from "../stage.test-support.ts";
 
@@ -119,7 +121,7 @@ describe("the sender of a rejected request that a reviewer runs", () => {
     const main = Buffer.from(parts[0] ?? []);
     main.write('"otherName"', main.indexOf('"laterRuns"'));
     stage.deriveKey = deriveKey;
-    stage.restart({ through, parts: [main, ...parts.slice(1)] });
+    stage.restart({ through, parts: convertCheckpoint(nodeHasher, [main, ...parts.slice(1)]) });
     rejection.expectReplyOf(run);
   });
 

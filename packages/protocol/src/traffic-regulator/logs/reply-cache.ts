@@ -76,12 +76,10 @@ export class ReplyCache {
     this.#reads.save(writer);
   }
 
-  /** Checkpoints of earlier versions have many entries per string. */
   restore(reader: ByteReader): void {
     reader.list(() => {
       const text = reader.text();
-      const entries = JSON.parse(text) as VerifiedEntry[];
-      for (const entry of entries) this.add(entry, entries.length === 1 ? text : undefined);
+      this.add((JSON.parse(text) as [VerifiedEntry])[0], text);
     }, ENTRIES_MAX);
   }
 }

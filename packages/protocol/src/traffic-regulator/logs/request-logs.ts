@@ -5,7 +5,6 @@
  */
 import { assert, type ByteReader, type ByteWriter, type RequestId } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
-import { computeRequestId } from "../../digests.ts";
 import type { InvalidRequestRecord, LogName, QuarantinedRecord, VerifiedRecord } from "../types.ts";
 import { ConflictCounts } from "./conflict-counts.ts";
 import { EventOutbox } from "./event-outbox.ts";
@@ -259,17 +258,6 @@ export class RequestLogs {
     this.#keys.set(nameOfKey(entry.clientId, entry.key), entry.requestId);
     this.resends.watch(entry);
     this.#addMalformed(entry);
-  }
-
-  /** For a checkpoint of data format 17 or earlier, which has the runs but not their links. */
-  linkEarlierRuns(hasher: Hasher): void {
-    for (const entry of this.#malformed.values()) {
-      const { clientId, operation, inputDigest } = entry;
-      const key = this.laterRuns.keyOfRun(entry);
-      const run = { clientId, key, requestId: computeRequestId(hasher, clientId, key, operation, inputDigest) };
-      if (this.which(run.requestId) !== undefined || this.evictedKeys.useOf(run) === "same-request")
-        this.laterRuns.add({ requestId: entry.requestId, clientId, runsAs: run.requestId });
-    }
   }
 
   exportInvalid(): { readonly count: number; readonly entries: readonly InvalidRequestRecord[] } {

@@ -61,15 +61,14 @@ export class VersionProgress {
   export(): {
     readonly counted: VersionProgress["counted"];
     readonly lastUsed: readonly (readonly [string, number])[];
-    /** Absent in checkpoints of earlier versions. */
-    readonly done?: ReturnType<CanaryCounts["export"]>;
+    readonly done: ReturnType<CanaryCounts["export"]>;
   } {
     return { counted: { ...this.counted }, lastUsed: [...this.lastUsed], done: this.done.export() };
   }
 
   restore({ counted, lastUsed, done }: ReturnType<VersionProgress["export"]>): void {
     this.counted = { ...counted };
-    this.done.restore(done ?? []);
+    this.done.restore(done);
     this.lastUsed.clear();
     for (const [operation, at] of lastUsed) this.lastUsed.set(operation, at);
   }
