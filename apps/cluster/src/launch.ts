@@ -20,7 +20,7 @@ import {
 } from "./env.ts";
 import { ranOtherRevision, runsThisBuild } from "./launch/build.ts";
 import { checkPorts } from "./launch/check-ports.ts";
-import { DATA_FORMAT, migrationsOf } from "./launch/data-format.ts";
+import { refuseNewerFolder } from "./launch/migrations/migrate-folder.ts";
 import { exampleRequest } from "./launch/example-request.ts";
 import { settleDatabases } from "./launch/databases/external-databases.ts";
 import { lockFolder } from "./launch/folder-lock.ts";
@@ -105,7 +105,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
       throw new RefusedError(
         `a cluster is running on ${data} already (${agent.name}, pid ${agent.pid}); stop it with: redoubt down --data ${shellWord(data)}`,
       );
-    const migrations = migrationsOf(readClusterFile(data)?.dataFormat ?? DATA_FORMAT);
+    refuseNewerFolder(data);
     const isRolling = agent !== undefined && !ranOtherRevision(data);
     if (!agent) await endDeadCluster(data, print);
     if (!agent) await refuseMissedRotation(data);
@@ -113,25 +113,28 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
     print("preparing the cluster");
     const { saved, flags } = await firstHostStart(options, print);
     const cluster = await whileReporting("preparing the cluster", print, () =>
-      prepareCluster(saved, async (planned, isNew) => {
-        interrupted.throwIfAborted();
-        checkFreeSpace(data, isNew);
-        const running = agent && readClusterFile(data)?.host;
-        if (agent && (running?.address !== planned.host?.address || running?.bind !== planned.host?.bind))
-          throw new RefusedError("--address: the address of a running cluster cannot change; run redoubt down first");
-        await refuseCopyOfFirstHost(readClusterFile(data), planned);
-        // Shared settings may be outdated here, or name another host's address.
-        if (!agent)
-          await checkPorts(flags.isSettled ? planned : { ...planned, door: undefined, remote: undefined }, isNew);
-        await requireSeparation(data, planned);
-        if (agent) await requireRunningSeparated(data, planned);
-        await settleDatabases(data, planned, isNew, databases, print);
-        await settlePostgres(data, planned, print, interrupted);
-        await stopOtherRevision({ data, print, interrupted });
-      }),
+      prepareCluster(
+        saved,
+        async (planned, isNew) => {
+          interrupted.throwIfAborted();
+          checkFreeSpace(data, isNew);
+          const running = agent && readClusterFile(data)?.host;
+          if (agent && (running?.address !== planned.host?.address || running?.bind !== planned.host?.bind))
+            throw new RefusedError("--address: the address of a running cluster cannot change; run redoubt down first");
+          await refuseCopyOfFirstHost(readClusterFile(data), planned);
+          // Shared settings may be outdated here, or name another host's address.
+          if (!agent)
+            await checkPorts(flags.isSettled ? planned : { ...planned, door: undefined, remote: undefined }, isNew);
+          await requireSeparation(data, planned);
+          if (agent) await requireRunningSeparated(data, planned);
+          await settleDatabases(data, planned, isNew, databases, print);
+          await settlePostgres(data, planned, print, interrupted);
+          await stopOtherRevision({ data, print, interrupted });
+        },
+        { print },
+      ),
     );
     writeFlagsFile(data, flags);
-    for (const migration of migrations) print(migration);
     const administrator = firstAdministrator(data, readAdministratorEnvironment());
     const logLevel = request.debug ? "debug" : "info";
     if (isRolling) await replaceRunning({ data, cluster, logLevel, print, interrupted });

@@ -14,6 +14,7 @@ import { ROWS_FOLDER } from "../archive/format.ts";
 import { nextVersion } from "../configuration-manager/storage/memory.ts";
 import type { ManagerMemory } from "../configuration-manager/storage/memory-parts.ts";
 import { checkAnswers, checkNames, recordDatabases } from "../launch/databases/external-databases.ts";
+import { migrateFolder, refuseNewerFormat } from "../launch/migrations/migrate-folder.ts";
 import { nodesHere, writeSecret } from "../launch/prepare.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { type ClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -62,6 +63,7 @@ export async function restoreBackup(record: RunRecord, place: Place, reading: Re
     const inspection = await inspectBackup(record.file, reading);
     const { about, inventory } = inspection;
     reading.progress.print(`the backup is of the cluster ${about.cluster} at ${about.moment}`);
+    refuseNewerFormat(inventory.cluster.dataFormat);
     checkNames(
       place.databases,
       databasesOf(inventory.cluster).map(({ name }) => name),
@@ -116,6 +118,7 @@ async function restoreInto(
     writeRunRecord(data, { ...record, result });
     const configurationVersionMin = restored.configurationVersion;
     writeClusterFile(data, { ...(merged?.cluster ?? inventory.cluster), portBase, nodes, configurationVersionMin });
+    await migrateFolder(data, progress.print);
     interrupted.throwIfAborted();
     await target.commit([...folders, dataLayout(data).authority, ...databases.folders]);
     return { data, portBase, cluster: about.cluster, moment: about.moment, warnings };

@@ -10,7 +10,7 @@ import { randomBytes } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
-import { DEFAULT_NODE_SLOTS, type DirectoryMessage } from "@redoubt/shared";
+import { DATA_FORMAT, DEFAULT_NODE_SLOTS, type DirectoryMessage } from "@redoubt/shared";
 import {
   type CertificateAuthority,
   certificateAuthorityExists,
@@ -28,11 +28,11 @@ import { dataLayout } from "../runtime/data-layout.ts";
 import { certifyHere } from "../runtime/identity-files.ts";
 import { signMembership, writeMembership } from "../runtime/membership-file.ts";
 import { portsOf } from "../runtime/ports.ts";
-import { DATA_FORMAT } from "./data-format.ts";
 import { withHost } from "./join/host-options.ts";
 import { sharesSettings } from "./join/start-flags.ts";
 import { listenerOf } from "../configuration-manager/cluster/settings/listener-options.ts";
 import { refuseLostKeys } from "./lost-parts.ts";
+import { migrateFolder } from "./migrations/migrate-folder.ts";
 import { withMode } from "./mode.ts";
 import { firstStart, type LaunchOptions } from "./options.ts";
 import { startAgain } from "./recorded.ts";
@@ -48,7 +48,7 @@ export const MEMBERSHIP_KEY = "membership-key.pem";
 export async function prepareCluster(
   given: LaunchOptions,
   check: (cluster: ClusterFile, isNew: boolean) => Promise<void>,
-  adapt = (cluster: ClusterFile): ClusterFile => cluster,
+  { adapt = (cluster: ClusterFile): ClusterFile => cluster, print = (_line: string): void => undefined } = {},
 ): Promise<ClusterFile> {
   const layout = dataLayout(given.data);
   const previous = readClusterFile(given.data);
@@ -68,8 +68,7 @@ export async function prepareCluster(
   for (const folder of [layout.run, layout.logs]) mkdirSync(folder, { recursive: true });
   for (const folder of [layout.secrets, layout.authority]) mkdirSync(folder, { recursive: true, mode: 0o700 });
   if (!previous) allowFirstStart(given.data, cluster);
-  // A key that an older format lacks must exist before the new format is recorded.
-  else await makeSecrets(given.data);
+  await migrateFolder(given.data, print);
   writeClusterFile(given.data, cluster);
   const authority = certificateAuthorityExists(layout.authority)
     ? await renewedCertificateAuthority(layout.authority)

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContractJson } from "@redoubt/application/internal";
-import { shellWord } from "@redoubt/shared";
+import { DATA_FORMAT, shellWord } from "@redoubt/shared";
 import { bundleApplication, bundleProblemText } from "../applications/bundle-application.ts";
 import { type ApplicationManifest, loadApplication, readManifest } from "../applications/load-application.ts";
 import { lastOrders } from "../configuration-manager/storage/memory.ts";
@@ -15,7 +15,6 @@ import { UsageError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { MEMORY_BUDGETS } from "../runtime/configuration/memory-budgets.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { DATA_FORMAT } from "./data-format.ts";
 import type { LaunchOptions } from "./options.ts";
 
 const MADE_WITH = "which this data folder was created with";

@@ -123,10 +123,7 @@ export interface OpenReplica {
 async function openReplicaJournal({ server }: ComponentBasis): Promise<Journal> {
   const { layout, environment } = server;
   finishSwitch(layout.journal(environment.node, environment.server));
-  const journal = await openServerJournal(server, readRetention(environment.settings));
-  // Earlier releases kept their checkpoints in files.
-  await journal.removeCheckpoints(Number.POSITIVE_INFINITY);
-  return journal;
+  return openServerJournal(server, readRetention(environment.settings));
 }
 
 /** Runs the steps once and in order, and then lets go of what they refer to. */

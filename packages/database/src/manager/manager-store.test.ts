@@ -22,6 +22,7 @@ const request = (requestId: string, fields: Partial<NewQuarantinedRequest> = {})
   held: false,
   expiresAt: null,
   signatureId: null,
+  finding: "attack",
   ...fields,
 });
 

@@ -34,7 +34,7 @@ export interface NewQuarantinedRequest {
   readonly signatureId: string | null;
   /** Required when `payload` is truncated. */
   readonly payloadKey?: string;
-  readonly finding?: Finding;
+  readonly finding: Finding;
   readonly signatureGroup?: string | null;
 }
 
@@ -126,7 +126,7 @@ export class QuarantineRepository extends Repository {
 
   /** Reopens the review of a held request that was released, failed again and is now rejected. */
   async takeBack(request: NewQuarantinedRequest): Promise<boolean> {
-    const { requestId, attempt, reason, severity, at, expiresAt, signatureId, held, finding = null } = request;
+    const { requestId, attempt, reason, severity, at, expiresAt, signatureId, held, finding } = request;
     const { count } = await this.client.quarantinedRequest.updateMany({
       where: { requestId, state: "released", at: { lt: at } },
       data: {
@@ -188,10 +188,6 @@ export class QuarantineRepository extends Repository {
     rowsMax: number,
     grouping: QuarantineGrouping = "payload",
   ): Promise<{ groups: QuarantineGroupRows[]; total: number; hasMore: boolean }> {
-    // An older manager writes no key, which happens during a rolling upgrade.
-    await this.client.$executeRaw`
-      UPDATE "QuarantinedRequest" SET "payloadKey" = encode(sha256(convert_to("operation" || chr(10), 'UTF8') || "payload"), 'hex')
-      WHERE "payloadKey" IS NULL`;
     const where = whereOf(filter);
     const parts = await Promise.all(
       GROUPINGS[grouping].map(({ by, only }) => this.#groupsBy(by, { AND: [where, only] }, filter.limit + 1)),
@@ -223,20 +219,6 @@ export class QuarantineRepository extends Repository {
     return found.map(({ _count, _max, ...values }) => ({ values, total: _count._all, lastAt: _max.at ?? new Date(0) }));
   }
 
-  /** Rows of an older manager, which wrote neither a finding nor a signature's group. */
-  unclassified(limit: number): Promise<QuarantineRow[]> {
-    return this.client.quarantinedRequest.findMany({ where: { finding: null }, take: limit, omit: { payload: true } });
-  }
-
-  async classify(requestId: string, data: { finding: Finding; signatureGroup: string | null }): Promise<void> {
-    const learned =
-      data.signatureGroup ?? (await this.client.signature.findFirst({ where: { requestId } }))?.id ?? null;
-    await this.client.quarantinedRequest.updateMany({
-      where: { requestId },
-      data: { ...data, signatureGroup: learned },
-    });
-  }
-
   /** Puts a request into the group of the first signature that is learned from it. */
   async noteSignature(requestId: string, signatureGroup: string): Promise<void> {
     const where = { requestId, signatureGroup: null };
@@ -253,7 +235,7 @@ export class QuarantineRepository extends Repository {
   }
 
   /** Counts the requests in these states by finding. */
-  async findings(states: readonly QuarantineState[]): Promise<{ finding: string | null; count: number }[]> {
+  async findings(states: readonly QuarantineState[]): Promise<{ finding: string; count: number }[]> {
     const groups = await this.client.quarantinedRequest.groupBy({
       by: ["finding"],
       where: { class: "malformed", state: { in: [...states] } },

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseLoader } from "@redoubt/database/dump";
+import { repairAuditTimes } from "@redoubt/database/examine";
 import { migrationsDirectory } from "@redoubt/database/migrate";
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { readArchive } from "../../archive/archive-reader.ts";
@@ -120,6 +121,7 @@ async function restoreDatabase(target: Target, backup: Backup): Promise<string[]
     } finally {
       await loader.close();
     }
+    if (name === "manager") await repairAuditTimes(url);
     return adoptDatabase(target, url, stamp);
   });
   return aside === undefined ? warnings : [...warnings, `the former database is in ${aside}, until you delete it`];

@@ -148,7 +148,7 @@ export const PARTS = {
   settings: { settings: storedSettingsSchema.optional() },
   rotation: { rotation: storedRotationSchema.optional() },
   jobs: {
-    /** A manager of an earlier release drops this. Jobs are then adopted from what their subjects have stored. */
+    /** Without it, jobs are adopted from what their subjects have stored. */
     jobs: z.array(storedJobSchema).optional().catch(undefined),
   },
   moves: { moveJob: moveJobSchema.optional() },

@@ -3,7 +3,7 @@
  * database; rows are never moved automatically.
  */
 import { mkdirSync } from "node:fs";
-import { examineDatabase, ignoredParameters, locationOf, placeOf, repairAuditTimes } from "@redoubt/database/examine";
+import { examineDatabase, ignoredParameters, locationOf, placeOf } from "@redoubt/database/examine";
 import { z } from "zod";
 import { RefusedError, UsageError } from "../../runtime/command-errors.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
@@ -113,6 +113,4 @@ export async function settleDatabases(
   for (const [name, url] of Object.entries(databases))
     for (const parameter of ignoredParameters(url))
       report(`warning: ${parameter} in the URL of the database ${name} is not supported and has no effect`);
-  const repaired = databases.manager === undefined || isNew ? 0 : await repairAuditTimes(databases.manager);
-  if (repaired > 0) report(`corrected ${repaired} audit entries that were stored shifted by the database's time zone`);
 }

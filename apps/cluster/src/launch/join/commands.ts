@@ -11,7 +11,7 @@ import { dataLayout } from "../../runtime/data-layout.ts";
 import { INVITATION, JoinRefusal, parseJoinToken } from "../../runtime/joining/protocol.ts";
 import { ranOtherRevision } from "../build.ts";
 import { checkJoinedPorts, checkOwnAddress } from "../check-ports.ts";
-import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
+import { migrateFolder, refuseNewerFolder } from "../migrations/migrate-folder.ts";
 import { lockFolder } from "../folder-lock.ts";
 import type { LaunchOptions } from "../options.ts";
 import { warnAboutNode } from "../readiness/node-support.ts";
@@ -79,7 +79,7 @@ export function upJoined(command: HostCommand, options: LaunchOptions) {
       throw new RefusedError(
         `${before.name} was removed from the cluster; to add this host again, join with a new token and an empty data folder`,
       );
-    const node = { ...before, ...addressesOf(before, options.host), dataFormat: DATA_FORMAT };
+    const node = { ...before, ...addressesOf(before, options.host) };
     const announce = () => askManager(data, node, options.host.address === undefined ? undefined : node.address, true);
     if (node.address !== before.address) await retried(announce, MANAGER_LIMIT_MS, interrupted);
     else
@@ -108,12 +108,13 @@ async function whileStopped<Result>(
       throw new RefusedError(
         `${data} is running already (${agent.name}, pid ${agent.pid}); stop it with: redoubt down --data ${shellWord(data)} (see docs/operate/upgrades.md#procedure)`,
       );
-    for (const migration of migrationsOf(readNodeFile(data)?.dataFormat ?? DATA_FORMAT)) print(migration);
+    refuseNewerFolder(data);
     checkFreeSpace(data, false);
     if (!agent) await endDeadCluster(data, print);
     await requireSeparation(data);
     await checkOwnAddress(bind);
     await stopOtherRevision(command);
+    await migrateFolder(data, print);
     return await work(agent !== undefined);
   } finally {
     unlock();

@@ -16,7 +16,7 @@ import { parseEndpoint } from "../../runtime/joining/addresses.ts";
 import { type CheckedIn, checkInAt } from "../../runtime/joining/client.ts";
 import { JoinRefusal, type JoinRequest } from "../../runtime/joining/protocol.ts";
 import { isSignedMembership, writeMembership } from "../../runtime/membership-file.ts";
-import { DATA_FORMAT } from "../data-format.ts";
+import { DATA_FORMAT } from "@redoubt/shared";
 
 const RETRY_MS = 500;
 /** Longer than a failover of the manager. */

@@ -74,14 +74,15 @@ export async function prepareFirstManager(settings: PodSettings, print: Print): 
   const copy = isMounted ? copyOfConfigMap(application) : undefined;
   // The other values describe a new cluster only. Administrators may have changed degrees and application since.
   const later = { data, defaultApplication, door, remote, host, degrees: {}, settings: {}, testing: {} };
+  const adapt = (planned: ClusterFile): ClusterFile => {
+    const nodes = planned.nodes.map((node) => ({ ...node, name: pod.name }));
+    return { ...planned, nodes, slotsPerNode: 1, kubernetes: release };
+  };
   try {
     const cluster = await prepareCluster(
       isNew ? { ...options, application: copy ?? application } : later,
       (planned) => settleManagerDatabases(data, planned, isNew, print),
-      (planned) => {
-        const nodes = planned.nodes.map((node) => ({ ...node, name: pod.name }));
-        return { ...planned, nodes, slotsPerNode: 1, kubernetes: release };
-      },
+      { adapt, print },
     );
     await settleAdministrator(settings);
     return cluster;

@@ -7,11 +7,10 @@ import type { ProcessStart } from "../../adapters/supervisor/index.ts";
 import { readPostgresEnvironment, readUnseparatedAllowed } from "../../env.ts";
 import { joinedAgentStart, keeperStart } from "../../node-agent/agent-start.ts";
 import { RefusedError } from "../../runtime/command-errors.ts";
-import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { readNodeFile, writeNodeFile } from "../../runtime/configuration/node-file.ts";
+import { readNodeFile } from "../../runtime/configuration/node-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { trustedPins } from "../../runtime/identity-files.ts";
-import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
+import { migrateFolder, refuseNewerFolder } from "../migrations/migrate-folder.ts";
 import { warnAboutNode } from "../readiness/node-support.ts";
 import { awaitOtherManagers } from "../restart-together.ts";
 import { allowUnseparated } from "../separation.ts";
@@ -50,9 +49,8 @@ async function prepareJoined(settings: PodSettings, print: Print, signal: AbortS
   const before = readNodeFile(data);
   if (before && pin !== undefined && before.pin !== pin && !trustedPins(data, before.name).includes(pin))
     throw new RefusedError(`the volume claim data-${pod.name} holds the data of another cluster`);
-  const joined = before && !before.isRemoved ? before : await joinAsPod(settings, print, signal);
-  const node = { ...joined, dataFormat: DATA_FORMAT };
-  writeNodeFile(data, node);
+  await migrateFolder(data, print);
+  const node = before && !before.isRemoved ? before : await joinAsPod(settings, print, signal);
   if (pod.component === "configuration-manager") await prepareJoinedManager(settings, print);
   if (pod.component === "state-master") {
     const build = await settleBuild(layout.postgresInstances, readPostgresEnvironment().choice, {
@@ -80,8 +78,7 @@ export async function runPod(print: Print, signal: AbortSignal): Promise<void> {
   // The wait ends only if Kubernetes goes on to replace the other managers.
   if (pod.component === "configuration-manager")
     await probes.readyDuring(awaitOtherManagers({ data, print, interrupted: signal }));
-  const stored = readNodeFile(data) ?? readClusterFile(data);
-  for (const migration of migrationsOf(stored?.dataFormat ?? DATA_FORMAT)) print(migration);
+  refuseNewerFolder(data);
   await endDeadCluster(data, print);
   const prepared = await (isFirstHost(settings) ? prepareFirstHost : prepareJoined)(settings, print, signal);
   // The chart runs masters and regulators without root. Each is alone in its pod, which has no authority.

@@ -15,7 +15,7 @@ const degree = z.number().int().min(1).max(16);
 
 export const clusterFileSchema = z.object({
   format: z.literal(1),
-  /** The format version of the data folder; see data-format.ts. */
+  /** The format version of the data folder. The first format did not record it. */
   dataFormat: z.number().int().default(1),
   name: z.string(),
   profile: z.enum(["optimized", "basic"]),
@@ -81,9 +81,7 @@ export function readClusterFile(data: string): ClusterFile | undefined {
   const file = dataLayout(data).clusterFile;
   if (!existsSync(file)) return undefined;
   try {
-    const cluster = clusterFileSchema.parse(parseJsonFile(readFileSync(file)));
-    // The copy on another manager's host may date from a release in which `redoubt up` chose development mode.
-    return cluster.host ? { ...cluster, development: false } : cluster;
+    return clusterFileSchema.parse(parseJsonFile(readFileSync(file)));
   } catch (error) {
     throw new Error(`${file} is not a valid cluster configuration: ${error instanceof Error ? error.message : error}`);
   }

@@ -14,15 +14,12 @@ export const rank = (severity: FeedSeverity): number => feedSeverities.indexOf(s
 export const highest = (severities: readonly FeedSeverity[]): FeedSeverity =>
   feedSeverities[Math.max(0, ...severities.map(rank))] ?? "info";
 
-export const findingsOf = ({ findings, headline, severity, subjects }: IncidentGroup): readonly Finding[] =>
-  findings ?? [{ headline, severity, subjects }];
-
 export const findingKey = ({ headline, severity, subjects }: Finding): string =>
   JSON.stringify([headline.weight, severity, subjects, headline.topics]);
 
 /** A repeated finding is kept once. At the limit the least severe are dropped, oldest first. */
 export function addFindings(group: IncidentGroup, more: readonly Finding[]): void {
-  const known = findingsOf(group);
+  const known = group.findings;
   const keys = new Set(known.map(findingKey));
   const all = [...known, ...more.filter((finding) => !keys.has(findingKey(finding)))];
   const dropped = [...all]
@@ -33,7 +30,7 @@ export function addFindings(group: IncidentGroup, more: readonly Finding[]): voi
 
 /** Leaves out what another finding explains, such as the servers that were replaced because of a quarantined request. */
 export function mainFindings(group: IncidentGroup): Finding[] {
-  const all = findingsOf(group);
+  const all = group.findings;
   const explains = (other: Finding, { headline, severity }: Finding): boolean =>
     other.headline.weight > headline.weight && rank(other.severity) >= rank(severity);
   return all.filter((finding) => !all.some((other) => explains(other, finding)));
@@ -90,7 +87,7 @@ export function newsOf(
   }));
   const [[first], told] = [audible, toldOfAll(before ? [before, ...reported] : reported)];
   if (first === undefined || told === null || rank(told.severity) < rank(minimum)) return null;
-  const times = findingsOf(group)
+  const times = group.findings
     .filter(
       (finding) => isAudible(finding) && rank(highest([finding.severity, before?.severity ?? "info"])) >= rank(minimum),
     )

@@ -22,9 +22,9 @@ export interface Headline {
   readonly asks: string | null;
   /** The console page where it is reviewed. */
   readonly path: string;
-  /** The kind of incident that was reported, if it was one. Absent in earlier releases. */
+  /** The kind of incident that was reported, if it was one. */
   readonly about?: string;
-  /** Empty, or absent as in earlier releases: it concerns every subscriber. */
+  /** Empty or absent: it concerns every subscriber. */
   readonly topics?: readonly AlertTopic[];
   /** The node that is down, or whose server is. Maintenance of that node suppresses the alert. */
   readonly away?: string;
@@ -73,11 +73,11 @@ export interface IncidentGroup {
   holds: string[];
   /** The subjects of all its causes. */
   subjects: string[];
-  /** Absent in incidents stored by earlier releases. */
-  findings?: Finding[];
-  /** Its requests, and how often the event of its headline occurred. Earlier releases stored neither. */
+  findings: Finding[];
+  /** Absent until one is quarantined. */
   requests?: number;
-  occurrences?: number;
+  /** How often the event of its headline occurred. */
+  occurrences: number;
   /** When each held request is rejected without a decision, by its condition in `holds`. */
   deadlines?: Record<string, string>;
   replaced: string[];
@@ -117,7 +117,7 @@ export const requestsOf = (group: IncidentGroup): number => group.requests ?? un
 
 /** The number of its undecided requests; without any, of all its requests, or else of times that it happened. */
 export const incidentCount = (group: IncidentGroup): number =>
-  undecidedOf(group).length || requestsOf(group) || (group.occurrences ?? 1);
+  undecidedOf(group).length || requestsOf(group) || group.occurrences;
 
 export type NoticeStage = "opened" | "worse" | "over";
 

@@ -8,7 +8,6 @@
 import type { FeedEvent } from "@redoubt/shared";
 import {
   addFindings,
-  findingsOf,
   highest,
   isNews,
   mainFindings,
@@ -203,7 +202,7 @@ function notify(group: IncidentGroup, silence: Silence, nowMs: number): GroupNot
   const news = newsOf(group, group.told, silence);
   if (news !== null) {
     const isAnnounced = (finding: Finding): boolean => isNews(finding, group.told) && silence(finding) === null;
-    group.findings = findingsOf(group).map((each) => (isAnnounced(each) ? { ...each, sinceMs: nowMs } : each));
+    group.findings = group.findings.map((each) => (isAnnounced(each) ? { ...each, sinceMs: nowMs } : each));
     group.told = news.told;
   }
   group.tellAtMs = silencedUntil(unreported(group), silence);
@@ -231,7 +230,7 @@ function takeDownServers(main: IncidentGroup, other: IncidentGroup): void {
 function absorb(main: IncidentGroup, other: IncidentGroup): void {
   takeCauses(main, other);
   addFindings(main, mainFindings(other));
-  countOccurrences(main, other.headline.weight, other.occurrences ?? 1);
+  countOccurrences(main, other.headline.weight, other.occurrences);
   main.requests = requestsOf(main) + requestsOf(other);
   main.deadlines = { ...other.deadlines, ...main.deadlines };
   if (other.headline.weight > main.headline.weight) main.headline = other.headline;
@@ -249,7 +248,7 @@ function absorb(main: IncidentGroup, other: IncidentGroup): void {
 /** To be called before the headline is replaced. */
 function countOccurrences(group: IncidentGroup, weight: number, more: number): void {
   if (weight > group.headline.weight) group.occurrences = more;
-  else if (weight === group.headline.weight) group.occurrences = (group.occurrences ?? 1) + more;
+  else if (weight === group.headline.weight) group.occurrences += more;
 }
 
 function count(group: IncidentGroup, { headline, holds, ends }: Signal, event: FeedEvent): void {

@@ -1,7 +1,6 @@
 /** An incident as a mail or chat message. Many readers see only the subject. */
 import { formatDuration, withReadableTimes } from "@redoubt/shared";
 import { OWN_PAGE } from "./advice.ts";
-import { findingsOf } from "./findings.ts";
 import { type GroupNotice, type Headline, type IncidentGroup, requestsOf, resolvedAtOf, undecidedOf } from "./group.ts";
 import { plain } from "./signals.ts";
 
@@ -47,7 +46,7 @@ const withoutStop = (sentence: string): string => sentence.replace(/\.$/, "");
 /** Whether its headline is about another attacker than the first. */
 function isOfLaterSender(group: IncidentGroup): boolean {
   const { sender } = group.headline;
-  return sender !== undefined && sender !== findingsOf(group).find(({ headline }) => headline.sender)?.headline.sender;
+  return sender !== undefined && sender !== group.findings.find(({ headline }) => headline.sender)?.headline.sender;
 }
 
 function titlesOf(group: IncidentGroup): { title: string; summary: string } {

@@ -1,6 +1,5 @@
 /** The topics of incidents. One that has none, such as a failing alert channel, concerns every subscriber. */
 import { type AlertTopic, alertTopics } from "@redoubt/shared";
-import { findingsOf } from "./findings.ts";
 import type { IncidentGroup } from "./group.ts";
 
 /** A kind of reported incident may be under several topics. */
@@ -73,6 +72,6 @@ export const topicsOfKind = (kind: string): AlertTopic[] => alertTopics.filter((
 
 /** The topics of all its findings; empty if one of them concerns everybody. */
 export function topicsOf(group: IncidentGroup): AlertTopic[] {
-  const all = findingsOf(group).map(({ headline }) => headline.topics ?? []);
+  const all = group.findings.map(({ headline }) => headline.topics ?? []);
   return all.some(({ length }) => length === 0) ? [] : alertTopics.filter((topic) => all.flat().includes(topic));
 }

@@ -42,6 +42,8 @@ export async function audited<Answer>(
 
 type AuditParts = BaseParts<"database" | "feed">;
 
+const REDACTED = "audit.redacted";
+
 export class AuditLog {
   readonly #parts: AuditParts;
 
@@ -62,9 +64,13 @@ export class AuditLog {
     this.#nameOf = nameOf;
   }
 
-  /** Removes the addresses of alert channels that earlier releases recorded. */
+  /** Removes the addresses of alert channels that formats up to 17 recorded. That needs the log's key, which SQL lacks. */
   async redact(): Promise<void> {
-    await this.#parts.database.persistently((store) => redactStored(store, this.#head));
+    await this.#parts.database.persistently(async (store) => {
+      if (await store.settings.get(REDACTED)) return;
+      await redactStored(store, this.#head);
+      await store.settings.set(REDACTED, true, "manager", new Date());
+    });
     await this.#signEnd();
   }
 

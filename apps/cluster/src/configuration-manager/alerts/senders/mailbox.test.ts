@@ -24,13 +24,6 @@ test("it keeps the newest mails across a restart, each once and at a limited len
   expect([kept[0]?.id, kept[0]?.text.length, kept.at(-1)?.id]).toEqual(["7", 10_000, "1"]);
 });
 
-test("a stored warning that quotes a channel's address is deleted at the start", () => {
-  const mailbox = new Mailbox(folder);
-  mailbox.keep(mail("1", "Alerts do not reach https://example.org/?token (webhook, ada): 410"));
-  mailbox.keep(mail("2", "Alerts do not reach the webhook subscription 0a1b2c3d of ada: 410"));
-  expect(new Mailbox(folder).list()).toMatchObject([{ id: "2" }]);
-});
-
 test("a damaged file is replaced, and a mail that cannot be stored is retried", () => {
   const [mailbox, file] = [new Mailbox(folder), join(folder, "mailbox.json")];
   writeFileSync(file, "[{");

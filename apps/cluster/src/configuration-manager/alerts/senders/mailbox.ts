@@ -10,8 +10,6 @@ export const MAILBOX_MAILS_MAX = 50;
 /** Characters that the mailbox keeps of a mail's text. @limit Administration */
 const MAILBOX_TEXT_MAX = 10_000;
 const HEADER_MAX = 500;
-/** The warning of earlier releases about a failing channel, whose URL may have a token. */
-const QUOTES_ADDRESS = /^Alerts do not reach (?!(the \w+|a) subscription)/;
 export const MAILBOX_REPLY = "kept in the console's mailbox";
 
 const mailSchema = z.object({
@@ -35,8 +33,11 @@ export class Mailbox {
   /** Mails contain codes, so they are kept among the secrets. */
   constructor(secretsFolder: string) {
     this.#file = new SecretSettings(join(secretsFolder, "mailbox.json"), z.array(mailSchema));
+  }
+
+  remove(isUnwanted: (mail: KeptMail) => boolean): void {
     const stored = this.list();
-    const kept = stored.filter(({ text }) => !QUOTES_ADDRESS.test(text));
+    const kept = stored.filter((mail) => !isUnwanted(mail));
     if (kept.length < stored.length) this.#file.write(kept);
   }
 

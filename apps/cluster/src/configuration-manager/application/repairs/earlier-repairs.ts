@@ -97,7 +97,7 @@ export async function withEarlierRepairs(
   const redoneOn: Record<string, string> = {};
   const run = new Set<string>();
   for (const { record, document } of repairs) {
-    const { selected, kept: itsKept = [], plan } = document;
+    const { selected, kept: itsKept, plan } = document;
     for (const requestId of record.redo ? selected : itsKept)
       if (!redone.has(requestId) && !kept.has(requestId)) redoneOn[requestId] = record.version;
     for (const requestId of selected) (record.redo ? redone : removed).add(requestId);

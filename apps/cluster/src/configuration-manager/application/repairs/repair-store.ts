@@ -26,9 +26,9 @@ export interface RepairRecord extends RepairSummary {
 export interface RepairDocument {
   /** Without those that the plan has taken over from earlier repairs. */
   readonly selected: readonly string[];
-  readonly kept?: readonly string[];
-  /** From here on it makes a difference. Plans of release 0.3.0 and earlier lack this and `kept`. */
-  readonly start?: HistoryCursor;
+  readonly kept: readonly string[];
+  /** From here on it makes a difference. */
+  readonly start: HistoryCursor;
   readonly plan: Plan;
   readonly parts: readonly Part[];
 }

@@ -109,7 +109,6 @@ function ofRelease({ id, by, at, reason, rerun, count, rows }: ReleaseAsk): Appr
   const parts = [runs > 0 && choiceText("run", runs), others > 0 && choiceText("unblock", others)];
   const details = [
     count > rows.length && `Of the ${count} requests that were named, ${count - rows.length} no longer wait.`,
-    rerun === undefined && others > 0 && "An older version did not record whether it should run. To run it, ask again.",
   ].filter((line) => line !== false);
   const title = parts.filter(Boolean).join("; ");
   return {

@@ -32,7 +32,6 @@ export class Payloads {
   /** The requests with this payload, oldest first. */
   async same(row: QuarantineBrief): Promise<QuarantineBrief[]> {
     const { payloadKey } = row;
-    if (payloadKey === null) return [row];
     const found = await this.#parts.database.answering((store) =>
       Promise.all(
         [undecidedStates, DECIDED].map((states) =>

@@ -41,7 +41,7 @@ export function toSummary(row: QuarantineBrief): QuarantineSummary {
     claimedBy: claimOf(row),
     onQuarantine: row.held ? "hold" : "reject",
     heldUntil: heldUntil(row),
-    payloadKey: row.payloadKey ?? row.requestId,
+    payloadKey: row.payloadKey,
     finding: findings.find((finding) => finding === row.finding) ?? "unproved",
     signature: row.signatureGroup,
   };
@@ -246,7 +246,7 @@ export function coincidence(
 
 async function historyOf({ database }: ItemParts, row: QuarantineRow): Promise<QuarantineItem["history"]> {
   const { signatureGroup, payloadKey } = row;
-  const alike = signatureGroup === null ? { payloadKey: payloadKey ?? row.requestId } : { signatureGroup };
+  const alike = signatureGroup === null ? { payloadKey } : { signatureGroup };
   const [byHost, byClient, bySignature] = await database.answering((store) =>
     Promise.all([
       store.quarantine.list({ host: row.host, limit: SIMILAR_MAX }),

@@ -27,18 +27,8 @@ export async function countsOf(store: ManagerStore): Promise<Record<QuarantineSt
 export async function undecidedOf(store: ManagerStore): Promise<Record<Finding, number>> {
   const counts = Object.fromEntries(findings.map((finding) => [finding, 0])) as Record<Finding, number>;
   for (const { finding, count } of await store.quarantine.findings(undecidedStates))
-    counts[(finding as Finding | null) ?? "unproved"] += count;
+    counts[finding as Finding] += count;
   return counts;
-}
-
-const CLASSIFIED_AT_ONCE = 200;
-
-export async function classifyOlderRows({ quarantine }: ManagerStore): Promise<void> {
-  for (let count = CLASSIFIED_AT_ONCE; count === CLASSIFIED_AT_ONCE; ) {
-    const rows = await quarantine.unclassified(CLASSIFIED_AT_ONCE);
-    for (const row of rows) await quarantine.classify(row.requestId, classify(row));
-    count = rows.length;
-  }
 }
 
 export function toGroup({ key, rows, total, lastAt }: QuarantineGroupRows): QuarantineGroup[] {

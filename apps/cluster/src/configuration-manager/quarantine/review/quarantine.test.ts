@@ -7,6 +7,7 @@ import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { systemClock } from "../../cluster/jobs/clock.ts";
 import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
 import { TestJobs } from "../../testing/test-jobs.test-support.ts";
+import { classify } from "./finding.ts";
 import { Quarantine } from "./quarantine.ts";
 import { describeEffects } from "./review-sentences.ts";
 
@@ -84,6 +85,7 @@ const add = (number: number, fields: Partial<NewQuarantinedRequest> = {}) =>
       at: new Date(number),
       expiresAt: null,
       signatureId: null,
+      ...classify({ reason: "rule", check: "large", detail: {}, ...fields }),
       ...fields,
     } as NewQuarantinedRequest),
   );
@@ -124,7 +126,7 @@ test("a release is a job whose results are followed, also by the next manager", 
   ]);
 }, 60_000);
 
-test("an older manager's rows are classified, and are grouped by payload, signature and cause", async () => {
+test("requests are grouped by payload, signature and cause", async () => {
   const failed = (evidence: object) =>
     ({ client: "eve", reason: "acceptance-test", check: "sum", held: false, detail: { evidence } }) as const;
   await add(11, failed({ diagnosis: { cause: "data", objects: [] } }));
@@ -133,9 +135,7 @@ test("an older manager's rows are classified, and are grouped by payload, signat
   await add(14, failed({}));
   const quarantine = await open();
   const filter = { client: "eve", limit: 10 };
-  await expect
-    .poll(async () => (await quarantine.list(filter)).undecided)
-    .toMatchObject({ attack: 3, "poisoned-data": 1 });
+  expect((await quarantine.list(filter)).undecided).toMatchObject({ attack: 3, "poisoned-data": 1 });
   const groupsBy = async (by: "payload" | "signature" | "cause") =>
     (await quarantine.groups(filter, by)).groups.map(({ requestIds }) =>
       requestIds.map((id) => Number.parseInt(id, 16)),

@@ -16,7 +16,7 @@ import { checkedFieldOf } from "./difference.ts";
 import { evidenceOf } from "./finding.ts";
 import { notFound, Payloads } from "./payloads.ts";
 import { type ItemParts, quarantineItem, toSummary } from "./quarantine-item.ts";
-import { classifyOlderRows, countsOf, toGroup, undecidedOf } from "./quarantine-lists.ts";
+import { countsOf, toGroup, undecidedOf } from "./quarantine-lists.ts";
 import { maskedInput } from "./quarantine-payload.ts";
 import { idsOf, type ReleaseAsk, ReleaseAsks } from "./release-asks.ts";
 import { ReviewJobs, type ReviewJobsParts } from "./review-jobs.ts";
@@ -78,7 +78,6 @@ export class Quarantine {
   open(opening: Pick<ManagerOpening, "settings">): void {
     this.twoPersonRule.open(opening);
     void this.jobs.open();
-    void this.#parts.database.persistently(classifyOlderRows);
   }
 
   /** With a payload, the title quotes its values that are not confidential. */

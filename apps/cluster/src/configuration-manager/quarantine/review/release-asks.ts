@@ -12,7 +12,6 @@ const AWAITING_LISTED_MAX = 5_000;
 interface Note {
   readonly at: string;
   readonly text: string;
-  /** Absent in the notes of an older manager. */
   readonly ask?: { readonly id: string; readonly rerun: boolean; readonly count: number };
 }
 
@@ -21,28 +20,21 @@ export interface ReleaseAsk {
   readonly by: string;
   readonly at: string;
   readonly reason: string;
-  /** Undefined if an older manager did not record it. */
-  readonly rerun: boolean | undefined;
+  readonly rerun: boolean;
   /** How many requests it named. */
   readonly count: number;
   /** Those that still wait, oldest first. */
   readonly rows: QuarantineBrief[];
 }
 
-function askOf({ notes, requestId, releaseRequestedBy, at }: Omit<QuarantineRow, "detail">): ReleaseAsk {
-  const note = (notes as unknown as Note[]).findLast(({ text }) => text.startsWith(PREFIX));
-  return {
-    ...(note?.ask ?? { id: `release-${requestId.slice(0, 12)}`, rerun: undefined, count: 1 }),
-    by: releaseRequestedBy ?? "unknown",
-    at: note?.at ?? at.toISOString(),
-    reason: note?.text.slice(PREFIX.length) ?? "",
-    rows: [],
-  };
+function askOf({ notes, releaseRequestedBy }: Omit<QuarantineRow, "detail">): ReleaseAsk {
+  const { ask, at, text } = (notes as unknown as Note[]).findLast((note) => note.ask) as Required<Note>;
+  return { ...ask, by: releaseRequestedBy ?? "unknown", at, reason: text.slice(PREFIX.length), rows: [] };
 }
 
 /** Whether the approved release runs its rejected requests. The second person cannot change that. */
 export function askedRerun(asks: readonly ReleaseAsk[], given: boolean): boolean {
-  const asked = new Set(asks.filter(({ rows }) => rows.some(({ held }) => !held)).map(({ rerun }) => rerun ?? given));
+  const asked = new Set(asks.filter(({ rows }) => rows.some(({ held }) => !held)).map(({ rerun }) => rerun));
   if (asked.has(false) && (given || asked.has(true)))
     throw new AdministrationError(
       "conflict",

@@ -59,7 +59,7 @@ export class Subscribers {
     this.#stored = storedSchema.parse(setting);
   }
 
-  /** A subscription of an earlier release has all topics and no repeats. */
+  /** Without stored options, a subscription has all topics and no repeats. */
   optionsOf(subscriptionId: string): SubscriberOptions {
     return this.#stored.options[subscriptionId] ?? { topics: [], repeatMinutes: 0 };
   }
