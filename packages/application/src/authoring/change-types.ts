@@ -1,4 +1,5 @@
 import type { z } from "zod";
+import type { InternalWrite } from "./data-types.ts";
 import type { ContractDefinition, ObjectType } from "./define-contract.ts";
 import type { EffectName, PayloadOf } from "./effect-types.ts";
 import type { AcceptanceView } from "./views.ts";
@@ -23,6 +24,7 @@ export interface ChangeOf<Contract extends ContractDefinition> {
   readonly effects?: Effects<Contract>;
   readonly [object: string]:
     | z.input<Contract["objects"][ObjectType<Contract>]["schema"]>
+    | InternalWrite<Contract, ObjectType<Contract>>
     | Effects<Contract>
     | null
     | undefined;

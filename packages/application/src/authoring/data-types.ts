@@ -27,6 +27,21 @@ type Shown<Contract extends ContractDefinition, Type, Entry> = Entry extends {
     : Exposed<Row<Contract, Type>, Path>
   : Row<Contract, Type>;
 
+type WrittenPart<Contract extends ContractDefinition, Type, Entry> = Type extends string
+  ? Entry extends { readonly internal: readonly [string, ...string[]]; readonly mode: "write" | "upsert" } & (
+      | { readonly object: `${Type}/${string}` }
+      | { readonly find: Type }
+      | { readonly query: Type }
+    )
+    ? Shown<Contract, Type, Entry>
+    : never
+  : never;
+
+/** Code that sees only the fields of an `internal` entry writes only those, and the object keeps the others. */
+export type InternalWrite<Contract extends ContractDefinition, Type> = {
+  [Name in OperationName<Contract>]: WrittenPart<Contract, Type, EntryOf<Contract, Name>>;
+}[OperationName<Contract>];
+
 type ItemOf<Value> = Value extends readonly (infer Item)[] ? Item : Value;
 
 type SumsOf<Entry> = Entry extends { readonly sum: readonly (infer Field extends string)[] }

@@ -3,7 +3,7 @@
  * asynchronous and non-deterministic; values that must be the same on every attempt come from the context.
  */
 import type { RequestValues } from "../model/names/request-facts.ts";
-import type { DataOf, IsDerived } from "./data-types.ts";
+import type { DataOf, InternalWrite, IsDerived } from "./data-types.ts";
 import type {
   ContractDefinition,
   InputOf,
@@ -23,7 +23,10 @@ export interface Transaction<Contract extends ContractDefinition> {
   /** The object's value as this transaction sees it, null when it does not exist. The value is a copy. */
   get<Type extends ObjectType<Contract>>(object: ObjectName<Type>): Promise<ValueOf<Contract, Type> | null>;
   /** Replaces the value of an object; with the mode `upsert` it also creates one. */
-  set<Type extends ObjectType<Contract>>(object: ObjectName<Type>, value: ValueOf<Contract, Type>): void;
+  set<Type extends ObjectType<Contract>>(
+    object: ObjectName<Type>,
+    value: ValueOf<Contract, Type> | InternalWrite<Contract, Type>,
+  ): void;
   /** Makes an object that must not exist yet; throws if it does. */
   create<Type extends ObjectType<Contract>>(object: ObjectName<Type>, value: ValueOf<Contract, Type>): Promise<void>;
   /** Deletes an object if it exists. Its earlier versions stay stored. */
