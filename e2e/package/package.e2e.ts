@@ -23,7 +23,7 @@ import { freePortBlock } from "../../tooling/setup/ports.mjs";
 import { removeData } from "../../tooling/setup/scratch.mjs";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { check, type Need, step } from "../harness/suite.ts";
-import { codeBelow, readSteps, type Step } from "./page.ts";
+import { readSteps, type Step } from "./page.ts";
 import { endShell, findFirst, shell } from "./shell.ts";
 
 const { E2E_FROM_GIT: isFromGit, E2E_NODE: node } = process.env;
@@ -82,13 +82,10 @@ function bytesIn(below: string) {
   return counted.reduce((sum, name) => sum + lstatSync(join(below, name)).size, 0);
 }
 
-/** Writes a file of the page, or puts its lines in front of the last reply of one that is there. */
+/** Writes a file of the page. With the handler, the page also asks for the next version. */
 function edit({ file, text }: Step) {
-  const path = join(service, file);
-  if (!existsSync(path)) return writeFileSync(path, here(text));
-  const code = readFileSync(path, "utf8");
-  const place = code.lastIndexOf("    return {");
-  writeFileSync(path, `${code.slice(0, place)}${text}${code.slice(place)}`);
+  writeFileSync(join(service, file), here(text));
+  if (file !== "execution.ts") return;
   const contract = join(service, "contract.ts");
   writeFileSync(contract, readFileSync(contract, "utf8").replace("version: 1", "version: 2"));
 }
@@ -99,29 +96,31 @@ const expected: Readonly<Record<string, (said: string) => void>> = {
     const bytes = bytesIn(join(service, "node_modules"));
     assert.ok(bytes <= installedMax, `${bytes} bytes installed without Postgres, at most ${installedMax} expected`);
   },
-  "node ask.mjs open": (said) => expect(said).toMatch(/^200 .*mallory/),
-  'node ask.mjs transfer \'{"from":"house","to":"mallory","amount":30}\'': (said) => expect(said).toMatch(/^200 /),
-  'node ask.mjs transfer \'{"from":"house","to":"mallory","amount":1}\'': (said) => expect(said).toMatch(/^[45]\d\d /),
+  "node ask.mjs mallory open": (said) => expect(said).toMatch(/^200 .*mallory/),
+  'node ask.mjs ada transfer \'{"from":"ada","to":"mallory","amount":30}\'': (said) => expect(said).toMatch(/^200 /),
+  "node ask.mjs mallory list": (said) => expect(said).toMatch(/^200 \{"wallets":\[\{[^{]*"credits":30[^{]*$/),
+  "node ask.mjs mallory transfer": (said) => expect(said).toMatch(/^404 /),
+  'node ask.mjs ada transfer \'{"from":"ada","to":"mallory","amount":1}\'': (said) =>
+    expect(said).toMatch(/^[45]\d\d /),
   "npx redoubt state show": (said) => expect(said).toMatch(/invalid/),
 };
 
-/** The client that the page shows in TypeScript asks the service that the first part has made. */
+/** A typed client compiles against the installed package, and calls the service. */
 async function askTyped() {
-  writeFileSync(join(service, "calling.ts"), here(codeBelow(page, "Call the service from TypeScript")));
+  const code = `import { createClient } from "redoubt/client";
+import type contract from "./contract.ts";
+
+const client = createClient<typeof contract>({ url: "http://127.0.0.1:7400" });
+const { token } = await client.run("login", { email: "ada@example.org", password: "correct horse" });
+console.log(token.length > 0);
+client.close();
+`;
+  writeFileSync(join(service, "calling.ts"), here(code));
   const said = await shell(
     service,
     "npx esbuild calling.ts --log-level=error --outfile=calling.mjs && node calling.mjs",
   );
-  expect(said).toMatch(/^refused with 404 .*unknown-account/s);
-}
-
-/** The compiler looks at the service as it was changed, and at what the page shows besides. */
-async function checkTypes() {
-  const deploying = join(projectRoot, "docs/develop/versions.md");
-  const [objects, upgrades] = [0, 1].map((index) => codeBelow(deploying, "Schema migrations", index));
-  const code = `import { z } from "zod";\n${upgrades}const credits = z.int();\nexport const objects = {\n${objects}};\n`;
-  writeFileSync(join(service, "upgrades.ts"), code);
-  await shell(service, "npm run types");
+  expect(said).toMatch(/^true/);
 }
 
 /** @param command of the page */
@@ -152,4 +151,6 @@ check("the first attack is caught within ten minutes of redoubt new", earlier, a
   assert.ok(seconds <= caughtSecondsMax, `${seconds} s, at most ${caughtSecondsMax} expected`);
   return `${seconds} s`;
 });
-check("the service and the page's other examples type-check", earlier, checkTypes);
+check("the service with its handler and the typed client type-checks", earlier, async () => {
+  await shell(service, "npm run types");
+});

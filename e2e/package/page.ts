@@ -1,19 +1,8 @@
-/** Reads the examples of the manual: the first section of docs/start/tutorial.md as commands and file edits, and single code blocks. */
+/** Reads the first section of docs/start/tutorial.md as commands and file edits. */
 import { readFileSync } from "node:fs";
 
 const title = "\n## Create, run and attack a service\n";
 const blocks = /```(?<language>\w+)\n(?<code>.*?)```/gs;
-
-/**
- * @param section its title
- * @param index which of the section's TypeScript blocks
- */
-export function codeBelow(path: string, section: string, index: number = 0): string {
-  const part = readFileSync(path, "utf8").split(`\n## ${section}\n`)[1] ?? "";
-  const code = (part.split("\n## ")[0] ?? "").split("```ts\n")[index + 1]?.split("```")[0];
-  if (code === undefined) throw new Error(`${path} shows no TypeScript below ${section}`);
-  return code;
-}
 
 /** file: "" for a command */
 export type Step = { file: string; text: string };

@@ -62,6 +62,5 @@ export const SLOW_UNIT_TESTS = [
   "packages/simulator/src/worlds/outages/replica-outages.test.ts",
   "packages/simulator/src/worlds/rival-creations.test.ts",
   "packages/simulator/src/worlds/worlds.test.ts",
-  "tooling/docs/applications-page.test.ts",
   "tooling/docs/reference/pages.test.ts",
 ];

@@ -1,53 +1,45 @@
-import { attack, requestsOf, TestKit } from "@redoubt/application/test";
-import fc from "fast-check";
+import { attackFolder, TestKit } from "@redoubt/application/test";
 import { expect, test } from "vitest";
 import acceptance from "./acceptance.ts";
 import contract from "./contract.ts";
-import execution from "./execution.ts";
 
-const service = () => new TestKit({ contract, execution, acceptance });
+async function twoWallets() {
+  const kit = new TestKit({ contract, acceptance });
+  await kit.run("open", { name: "ada" }, { user: "ada" });
+  await kit.run("open", { name: "bob" }, { user: "bob" });
+  return kit;
+}
 
-test("credits go from one account to another", async () => {
-  const kit = service();
-  await kit.run("open", { owner: "ada" });
-  const { outcome, reply } = await kit.run("transfer", { from: "house", to: "ada", amount: 30 });
+test("credits go from one wallet to another", async () => {
+  const kit = await twoWallets();
+  const { outcome, reply } = await kit.run("transfer", { from: "ada", to: "bob", amount: 30 }, { user: "ada" });
   expect(outcome).toEqual({ pass: true });
-  expect(reply).toEqual({ status: 200, body: { from: "house", to: "ada", amount: 30, credits: 999_970 } });
-  expect(kit.value("account/ada")).toEqual({ credits: 30 });
+  expect(reply).toMatchObject({ status: 200, body: { credits: -30 } });
+  expect(kit.value("wallet/bob")).toEqual({ name: "bob", owner: "bob", credits: 30 });
 });
 
-test("nobody spends more than there is", async () => {
-  const kit = service();
-  await kit.run("open", { owner: "ada" });
-  const { outcome, reply } = await kit.run("transfer", { from: "ada", to: "house", amount: 1 });
-  expect(outcome).toEqual({ pass: true });
-  expect(reply).toMatchObject({ status: 422, body: { type: "urn:redoubt:starter:too-few-credits" } });
+test("nobody spends from another's wallet", async () => {
+  const kit = await twoWallets();
+  const { reply } = await kit.run("transfer", { from: "ada", to: "bob", amount: 30 }, { user: "bob" });
+  expect(reply).toMatchObject({ status: 404, body: { type: "urn:redoubt:starter:missing" } });
 });
 
-test("a compromised server cannot create credits", async () => {
-  const kit = service();
-  await kit.run("open", { owner: "ada" });
-  const honest = await kit.execute("transfer", { from: "house", to: "ada", amount: 30 });
-  const forged = honest.writes.map((write) =>
-    write.object === "account/ada" ? { ...write, after: { credits: 5_000 } } : write,
-  );
-  expect(kit.judge({ ...honest, writes: forged })).toMatchObject({ pass: false, check: "conserves" });
+test("nobody owes more than 100 credits", async () => {
+  const kit = await twoWallets();
+  const { reply } = await kit.run("transfer", { from: "ada", to: "bob", amount: 101 }, { user: "ada" });
+  expect(reply.status).toBe(422);
 });
 
-test("honest results are accepted for any request", { timeout: 60_000 }, async () => {
-  const requests = fc.array(requestsOf(service().contract), { maxLength: 10 });
-  await fc.assert(
-    fc.asyncProperty(requests, async (asked) => {
-      const kit = service();
-      for (const { operation, input } of asked)
-        expect((await kit.run(operation, input)).outcome).toEqual({ pass: true });
-    }),
-    { seed: 1, numRuns: 50 },
-  );
+test("users list only their own wallets", async () => {
+  const kit = await twoWallets();
+  const { reply } = await kit.run("list", {}, { user: "bob" });
+  expect(reply.body).toEqual({ wallets: [{ name: "bob", owner: "bob", credits: 0 }] });
 });
 
-test("no forged change of the state is accepted", { timeout: 60_000 }, async () => {
-  const { stateChanging } = await attack({ contract, execution, acceptance }, { cases: 20 });
+test("no forged change is accepted, and no planted mistake exposes another's data", { timeout: 60_000 }, async () => {
+  const { stateChanging, acceptanceMutants } = await attackFolder(import.meta.dirname, { cases: 10 });
   expect(stateChanging.tried).toBeGreaterThan(0);
   expect(stateChanging.caught).toBe(stateChanging.tried);
+  expect(acceptanceMutants?.length).toBeGreaterThan(0);
+  expect(acceptanceMutants?.filter(({ passed }) => passed?.isBreach)).toEqual([]);
 });

@@ -183,7 +183,7 @@ function describeAppendable({ appendableReplies }: AttackReport): void {
   print("text can be appended to these replies, so a compromised server can leak data in them:");
   for (const { operation, field } of appendableReplies) print(`    ${operation}: ${field}`);
   printAdvice(
-    "  use a derived reply (see docs/develop/data.md#derived-replies), or compare the whole text in the test",
+    "  use a derived reply (see docs/develop/handlers.md#derived-replies), or compare the whole text in the test",
   );
 }
 

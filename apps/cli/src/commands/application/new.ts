@@ -1,4 +1,4 @@
-/** `redoubt new`: creates a starter service with a contract, handlers, acceptance tests and unit tests. */
+/** `redoubt new`: creates a starter service with a contract, changes, policies and unit tests. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { decodeTextFile, shellWord } from "@redoubt/shared";
