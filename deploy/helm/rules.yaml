@@ -1,5 +1,5 @@
 # A copy of deploy/prometheus/redoubt.rules.yml. To update it, run: npm run docs
-# Alert rules for Prometheus, described in docs/operate/monitoring.md. Rules without `for` rely on the manager, which confirms a failure first.
+# Alert rules for Prometheus, described in docs/reference/metrics.md. Rules without `for` rely on the manager, which confirms a failure first.
 groups:
   - name: redoubt
     interval: 5s

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus, described in docs/operate/monitoring.md. Rules without `for` rely on the manager, which confirms a failure first.
+# Alert rules for Prometheus, described in docs/reference/metrics.md. Rules without `for` rely on the manager, which confirms a failure first.
 groups:
   - name: redoubt
     interval: 5s

@@ -25,7 +25,7 @@ describe("npm scripts", () => {
   );
 
   test("valid flags reach the program", () => {
-    const given = { drills: ["A1", "--write", "--json"], mutants: ["--seconds=5", "--no-control", "stale-epoch"] };
+    const given = { drills: ["A1", "--requests=5", "--json"], mutants: ["--seconds=5", "--no-control", "stale-epoch"] };
     for (const [name, args] of Object.entries(given))
       expect(readScriptFlags(name, scripts[name] as NonNullable<(typeof scripts)[string]>, args)).toBeUndefined();
   });

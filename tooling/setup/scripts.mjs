@@ -181,7 +181,7 @@ export const scripts = {
     takesScratch: true,
     about: {
       does: "Runs the attack and failure drills on a temporary cluster and checks their results. Without names, runs all drills.",
-      flags: { write: "write the results to docs/security/drills.md", requests: "<n>  send this many transfers first" },
+      flags: { requests: "<n>  send this many transfers first" },
       words: "drill names, such as A1 B2",
     },
   },

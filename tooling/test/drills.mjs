@@ -1,24 +1,22 @@
 /**
- * `npm run drills -- [names] [--requests <n>] [--write]`: starts its own cluster, runs all drills (or the named ones)
+ * `npm run drills -- [names] [--requests <n>]`: starts its own cluster, runs all drills (or the named ones)
  * in one run and checks each report. The service drills (C…) get clusters that serve their examples.
- * `--write` generates docs/security/drills.md from the results. The last line is JSON with the counts.
+ * The last line is JSON with the counts.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
-import { cpus } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { LoadGenerator } from "@redoubt/bench/measure";
-import { drillsPage, summarize } from "../docs/drills-page.mjs";
 import { localCluster } from "../setup/cluster.mjs";
+import { summarize } from "./drill-summary.mjs";
 
 const drillLimitMs = 30 * 60_000;
 const EXAMPLES = new Map(Object.entries({ C11: "billing", C12: "billing", C13: "billing", C14: "accounts" }));
 /** @param {string} name */
 const exampleOf = (name) => (/^c/i.test(name) ? (EXAMPLES.get(name.toUpperCase()) ?? "conduit") : "bank");
-const page = new URL("../../docs/security/drills.md", import.meta.url);
 
 /** @param {{ url: string, key: string }} client @param {number} requests */
 async function transfer({ url, key }, requests) {
@@ -51,7 +49,7 @@ async function connectProvider(cluster) {
   return provider;
 }
 
-/** @typedef {import("../docs/drills-page.mjs").DrillReport} DrillReport */
+/** @typedef {import("./drill-summary.mjs").DrillReport} DrillReport */
 
 /**
  * Runs drills on a cluster of their own.
@@ -91,7 +89,6 @@ async function main() {
       "port-base": { type: "string" },
       json: { type: "boolean" },
       requests: { type: "string", default: "0" },
-      write: { type: "boolean" },
     },
   });
   const requests = Number(values.requests);
@@ -118,8 +115,6 @@ async function main() {
   const problem = isValid ? runs.find(({ reason }) => reason)?.reason : "--requests: a whole number from 0 expected";
   for (const { drill, verdict, by, reason } of drills)
     process.stderr.write(`drill ${drill}: ${verdict} (${reason ?? by ?? "–"})\n`);
-  const hardware = `${cpus().length} cores (${cpus()[0]?.model})`;
-  if (values.write && drills.length > 0) writeFileSync(page, drillsPage(drills, hardware));
   const { failed, ...counts } = summarize(drills);
   const passed = drills.length - failed;
   process.stdout.write(`${JSON.stringify({ passed, failed, ...counts, seconds, ...(problem ? { problem } : {}) })}\n`);

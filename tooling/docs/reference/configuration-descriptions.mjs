@@ -51,7 +51,7 @@ export const SETTINGS = {
   leakCheckMemoryMiB: {
     unit: "MiB",
     meaning:
-      "Each replica's memory for the [leak check](../develop/applications.md#confidential-fields), if the application has confidential fields. 8 to 2048.",
+      "Each replica's memory for the [leak check](../develop/sensitive-data.md#confidential-fields), if the application has confidential fields. 8 to 2048.",
   },
   rejuvenationMs: {
     unit: "milliseconds",

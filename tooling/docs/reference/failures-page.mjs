@@ -1,4 +1,4 @@
-/** docs/reference/failures.md: the regulator's table of what each kind of failure costs. */
+/** The regulator's table of failures: for operators in docs/reference/failures.md, and in full in docs/internals/failure-costs.md. */
 import { code, GENERATED_NOTE, page, table } from "./markdown.mjs";
 import { constantsNamed } from "./sources.mjs";
 
@@ -10,7 +10,7 @@ const SUSPECTED = {
   discardsServer: ["server", "The execution server is discarded at once. Otherwise only one that is caught lying is."],
   suspectsCaller: [
     "caller",
-    "Until the cause is known, the caller takes the suspect lane, and new end users wait or are [sampled](../security/sanctions.md#what-failures-cost).",
+    "Until the cause is known, the caller takes the suspect lane, and new end users wait or are sampled: their next three writes of each operation start with a shadow run.",
   ],
 };
 
@@ -44,8 +44,48 @@ function quarantineOf({ quarantines }) {
   return `Per operation ${capacity}, then one in ${periodMs / refill / 1_000} s`;
 }
 
-/** @param {Source[]} sources */
-export function failuresPage(sources) {
+const FIX_AND_RUN =
+  "Deploy a fix or roll back. Then [replay and run](../security/quarantine.md#trying-a-fix) the request.";
+
+/** @type {Record<string, string>} by kind of failure: what an operator should do */
+const REMEDIES = {
+  conflict: "Nothing, unless an incident points to a bug.",
+  limit: "Have the client ask for less, or split the object.",
+  error: FIX_AND_RUN,
+  wrongResult: FIX_AND_RUN,
+  openBug: "Deploy a fix or roll back. The client can retry.",
+  violation: "Review it. If the caller was honest, correct the operation or the policy.",
+  readError: "Deploy a fix or roll back.",
+  readHang: "Deploy a fix or roll back.",
+  reportedConflict: "Nothing. If it is frequent, add a refusal that finds the conflict first.",
+  reportedLimit: "Have the client ask for less, or split the object.",
+  handlerError: `Read the stack trace in the quarantine. ${FIX_AND_RUN}`,
+  failedRun: "[Review](../security/quarantine.md#review) it. Block an attacker, or fix a bug and unblock the sender.",
+  untestable: "Correct the test, or limit the input. The client needs a new idempotency key.",
+};
+
+const BUILT_IN_CHECKS = [
+  [
+    "`access-template`, `read-only`, `access-log`",
+    "The request touched an object in a way that `access` does not allow.",
+  ],
+  ["`completeness`", "The server omitted an object that it had to read or write."],
+  ["`reply-status`, `reply-schema`, `object-schema`", "The reply or a written object does not match the contract."],
+  ["`results-in`, `emits`, `reply-derived`", "The writes, effects or reply differ from what `acceptance.ts` computes."],
+  [
+    "`refusal-unknown`, `refusal-with-writes`, `refusal-unproved`",
+    "A refusal is undeclared, has writes, or is not due.",
+  ],
+  ["`refusal-missed`", "The request succeeded although a refusal applies."],
+  ["`effects`, `effects-unjudged`", "An effect does not match the contract, or the test ignores the effects."],
+  ["`index`, `unique`", "The change falsifies an index, or stores a duplicate."],
+  ["`policy`, `invariant`", "The request violates a policy or an invariant."],
+  ["`confidentiality`", "The result contains a confidential value of another object."],
+  ["`missing-evidence`, `acceptance-error`", "The test asked for an object that the request did not touch, or threw."],
+];
+
+/** @param {Source[]} sources @returns {(Cost & { kind: string })[]} with the status and the problem type as `reply` */
+function costsIn(sources) {
   /** @type {Record<string, { status: number }>} */
   const problems = Object.assign({}, ...constantsNamed(sources, "PROBLEMS", "PROBLEM_TYPE_BASE"));
   /** @type {Record<string, Cost>[]} */
@@ -55,26 +95,46 @@ export function failuresPage(sources) {
     reply === "conflict"
       ? `409 ${code("duplicate")} or ${code("invariant")}`
       : `${problems[reply]?.status} ${code(reply)}`;
-  const rows = Object.values(costs).map((cost) => [
+  return Object.entries(costs).map(([kind, cost]) => ({ ...cost, kind, reply: replyOf(cost.reply) }));
+}
+
+/** @param {Source[]} sources */
+export function failuresPage(sources) {
+  const rows = costsIn(sources).map(({ kind, what, reply, told }) => {
+    const remedy = REMEDIES[kind];
+    if (remedy === undefined) throw new Error(`the failure ${kind} needs an entry in REMEDIES of failures-page.mjs`);
+    return [what, reply, told, remedy];
+  });
+  return page([
+    "# Failed requests",
+    GENERATED_NOTE,
+    "A failed request changes nothing. Only the failure of a handler can get its sender [sanctioned](../security/sanctions.md). If the server was at fault, the request runs again elsewhere and its client notices nothing.",
+    table(["Failure", "The client gets", "You see", "What to do"], rows),
+    "## Requests that may have to run again",
+    "A bug is normally the final outcome of its request. While the version is [on trial](../develop/versions.md#trial-period) or the operation's circuit is open, the request is withheld for a retry instead, and an operation can [hold](../security/quarantine.md#held-requests) it for a review. A request that is scheduled, a provider's event or released by a reviewer can also run again, even after it has violated a policy.",
+    "## Built-in checks",
+    "Incidents and reviews name the check that failed. It is one of your own, or one of these:",
+    table(["Check", "Meaning"], BUILT_IN_CHECKS),
+  ]);
+}
+
+/** @param {Source[]} sources */
+export function failureCostsPage(sources) {
+  const rows = costsIn(sources).map((cost) => [
     cost.what,
     cost.confirmedBy,
-    replyOf(cost.reply),
     wordsOf(cost, SUSPECTED, "nobody"),
     wordsOf(cost, TRIGGERED, "nothing"),
     quarantineOf(cost),
-    cost.told,
   ]);
   return page([
     "# What a failure costs",
     GENERATED_NOTE,
-    "No failure changes anything. One that testers confirm takes about as long as a write. One that needs shadow runs starts fresh workers on up to three servers.",
-    table(["Failure", "Confirmed by", "Reply", "Suspected", "Triggers", "Quarantined", "Administrators"], rows),
+    "A [failure](../reference/failures.md) that testers confirm takes about as long as a write. One that needs shadow runs starts fresh workers on up to three servers.",
+    table(["Failure", "Confirmed by", "Suspected", "Triggers", "Quarantined"], rows),
     table(["Word", "Meaning"], Object.values({ ...SUSPECTED, ...TRIGGERED })),
-    "## Requests that may have to run again",
-    "A bug is normally the final outcome of its request. It is not if the version is [on trial](../develop/versions.md), the operation's circuit is open, the operation [holds](../security/quarantine.md) quarantined requests, or the request is scheduled, a provider's event or released by a reviewer. Such a request is withheld or held where that applies, and otherwise gets 500 or 403 as in the two rows before. A violated policy is final unless the request is scheduled, a provider's event or released.",
     "## Conflicts that testers cannot verify",
     [
-      "- The bundle was built by release 0.3.0 or older, or an execution server still runs such a release. Deploy the source again.",
       "- A handler's reply and writes exceed the size of one reply, in which testers get them.",
       "- A handler calls `create` for an object that its access list also lets it replace.",
     ].join("\n"),

@@ -83,8 +83,8 @@ An application's own refusals, such as insufficient funds, have the type \`urn:r
 /** @param {Source[]} files */
 export function httpPage(files) {
   const sources = productSources(files);
-  /** @type {{ name: string }[]} */
-  const read = constantsNamed(sources, "KNOWN", "Idempotency-Key").flat();
+  /** @type {string[]} */
+  const read = constantsNamed(sources, "NAMES", "Idempotency-Key").flatMap(Object.values);
   const exposed = constantsNamed(sources, "EXPOSED", "access-control-expose-headers").join();
   return page([
     "# HTTP API reference",
@@ -95,12 +95,8 @@ export function httpPage(files) {
     "Every `GET` route also answers `HEAD`. An application can add REST routes of its own ([Routes](../develop/routes.md)).",
     REQUEST_STATES,
     "## Request headers",
-    headersTable(
-      "request header",
-      read.map(({ name }) => name),
-      REQUEST_HEADERS,
-    ),
-    "Other headers are ignored.",
+    headersTable("request header", read, REQUEST_HEADERS),
+    "`Connection` has its usual meaning. Other headers are ignored.",
     "## Response headers",
     headersTable("response header", exposed.replace(/^.*: /, "").trim().split(", "), RESPONSE_HEADERS),
     "## Retries",

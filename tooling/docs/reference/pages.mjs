@@ -5,7 +5,7 @@
 import { pagesWithFigures } from "../figures/pages.mjs";
 import { cliPage } from "./cli-page.mjs";
 import { configurationPage } from "./configuration-page.mjs";
-import { failuresPage } from "./failures-page.mjs";
+import { failureCostsPage, failuresPage } from "./failures-page.mjs";
 import { httpPage } from "./http-page.mjs";
 
 /** @typedef {import("./sources.mjs").Source} Source */
@@ -27,6 +27,7 @@ export function stalePages(product, files) {
     { path: "docs/reference/http.md", text: httpPage(files) },
     { path: "docs/reference/configuration.md", text: configurationPage(product, files) },
     { path: "docs/reference/failures.md", text: failuresPage(files) },
+    { path: "docs/internals/failure-costs.md", text: failureCostsPage(files) },
     { path: "deploy/helm/rules.yaml", text: chartRules(files) },
     ...pagesWithFigures(files),
   ].filter(({ path, text }) => files.find((file) => file.path === path)?.text !== text);

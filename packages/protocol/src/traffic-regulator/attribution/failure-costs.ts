@@ -1,6 +1,6 @@
 /**
  * What each kind of failure costs: the reply, who is suspected, what it triggers, and who is told. The code that handles a
- * failure looks its decisions up here, and `npm run docs` prints the table (docs/reference/failures.md).
+ * failure looks its decisions up here, and `npm run docs` prints the table (docs/internals/failure-costs.md).
  */
 import { bugIn, isConflictReport } from "@redoubt/shared";
 import type { BucketRules } from "../../token-bucket.ts";

@@ -135,9 +135,7 @@ test("every reason for a refusal or a quarantine starts at zero", async () => {
 });
 
 test("every metric and every alert rule is documented", async () => {
-  const page = ["monitoring", "backup"]
-    .map((name) => readFileSync(join(ROOT, `docs/operate/${name}.md`), "utf8"))
-    .join("");
+  const page = readFileSync(join(ROOT, "docs/reference/metrics.md"), "utf8");
   const rules = readFileSync(join(ROOT, "deploy/prometheus/redoubt.rules.yml"), "utf8");
   const names = [...(await scrape({})).matchAll(/^# TYPE (\w+)/gm), ...rules.matchAll(/alert: (\w+)/g)];
   expect(names.length).toBeGreaterThan(40);
