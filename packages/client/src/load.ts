@@ -21,9 +21,9 @@ export interface LoadResult<Operation extends LoadOperation> {
   readonly latencyMs: number;
 }
 
-interface CommonLoad<Operation extends LoadOperation, Caller> {
+interface CommonLoad<Operation extends LoadOperation> {
   /** Used round-robin. */
-  readonly clients: readonly Caller[];
+  readonly clients: readonly Pick<Client, "call">[];
   readonly durationMs: number;
   /** Total time for one call including retries, in milliseconds. */
   readonly deadlineMs: number;
@@ -38,7 +38,7 @@ type Pacing =
   | { readonly kind: "open"; readonly ratePerSecond: number; readonly underWayMax?: number }
   | { readonly kind: "closed"; readonly callers: number };
 
-export type LoadOptions<Operation extends LoadOperation, Caller = Client> = CommonLoad<Operation, Caller> & Pacing;
+export type LoadOptions<Operation extends LoadOperation> = CommonLoad<Operation> & Pacing;
 
 export interface LoadSummary {
   readonly started: number;
@@ -57,9 +57,7 @@ const IN_FLIGHT_MAX = 4_096;
 const NOTHING_TO_ASK_PAUSE_MS = 5;
 
 /** Resolves when every call that was started has its outcome. */
-export async function runLoad<Operation extends LoadOperation>(
-  options: LoadOptions<Operation, Pick<Client, "call"> & Partial<Client>>,
-): Promise<LoadSummary> {
+export async function runLoad<Operation extends LoadOperation>(options: LoadOptions<Operation>): Promise<LoadSummary> {
   const [first] = options.clients;
   if (first === undefined) throw new RangeError("clients is empty, expected at least one");
   const tally = new Tally();

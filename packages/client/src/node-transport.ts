@@ -54,7 +54,8 @@ function readAnswer(
   response.on("end", () =>
     answered({
       status: response.statusCode ?? 0,
-      headers: response.headers,
+      // Node.js joins the values of every repeated header except `set-cookie`.
+      headers: response.headers as HttpAnswer["headers"],
       bodyText: Buffer.concat(chunks).toString("utf8"),
     }),
   );

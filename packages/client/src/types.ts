@@ -34,35 +34,8 @@ export interface CallOptions {
   readonly traceparent?: string | undefined;
 }
 
-/** Those that the service sends, and the usual ones of proxies. */
-type SingleHeader =
-  | `redoubt-${"next" | "reference" | "request-id"}`
-  | `content-${"disposition" | "encoding" | "language" | "length" | "security-policy" | "type"}`
-  | `access-control-${"allow-credentials" | "allow-headers" | "allow-methods" | "allow-origin" | "expose-headers" | "max-age"}`
-  | `x-${"content-type-options" | "request-id"}`
-  | "age"
-  | "allow"
-  | "cache-control"
-  | "connection"
-  | "date"
-  | "etag"
-  | "expires"
-  | "idempotent-replayed"
-  | "keep-alive"
-  | "last-modified"
-  | "location"
-  | "retry-after"
-  | "server"
-  | "strict-transport-security"
-  | "transfer-encoding"
-  | "vary"
-  | "via"
-  | "www-authenticate";
-
-/** By lower-case name. The headers of `node:http` fit it. A page on another origin sees only those that CORS exposes. */
-export type ResponseHeaders = Record<string, string | string[] | undefined> & {
-  [Name in SingleHeader]?: string | undefined;
-} & { "set-cookie"?: string[] | undefined };
+/** By lower-case name. A page on another origin sees only the headers that CORS exposes. */
+export type ResponseHeaders = Record<string, string | undefined> & { "set-cookie"?: string[] | undefined };
 
 export type ConstraintKind = "key" | "unique" | "overlap" | "transition" | "immutable" | "predicate";
 

@@ -6,25 +6,12 @@ export { type AttackOptions, attack } from "./attack/attack.ts";
 export { attackFolder } from "./attack/folder.ts";
 export type { Scenarios } from "./cases/scenarios.ts";
 export type {
-  HonestCase,
-  Forgery,
-  Harm,
-  Suggestion,
-  Survivor,
-  SchemaStop,
-  AppendableReply,
-  OtherCaller,
-  Example,
-  Tally,
-  BehaviourReport,
-  Defect,
-  OperationReport,
-  MutantFate,
-  MutantReport,
-  MistakeHarm,
-  PassedMistake,
   AcceptanceMutantReport,
   AttackReport,
+  MistakeHarm,
+  PassedMistake,
+  Survivor,
+  Tally,
 } from "./cases/types.ts";
 export type { CallAnswer } from "./cluster/outbox.ts";
 export { type RequestsOptions, type GeneratedRequest, inputsOf, requestsOf } from "./cluster/requests.ts";
@@ -34,7 +21,6 @@ export {
   type TrialOutcome,
   type Trial,
   TestKit,
-  problemText,
 } from "./cluster/test-kit.ts";
 
 // An application may compute dates or create formatters while it is imported.
