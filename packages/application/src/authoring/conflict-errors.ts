@@ -1,3 +1,4 @@
+/** The errors with which a write fails if it conflicts with a key, a unique value or an invariant. */
 import type { Conflict } from "@redoubt/shared";
 
 /** A change that the application itself asks for, but that a rule of an object type forbids. */
@@ -6,7 +7,7 @@ export class ConflictError extends Error {
   conflict?: Conflict;
 }
 
-/** Its message is an `invariantReport`. */
+/** A write violates an invariant of its type. The message is made by `invariantReport`. */
 export class InvariantViolated extends ConflictError {}
 
 export const withConflict = (error: ConflictError, conflict: Conflict): ConflictError =>

@@ -1,4 +1,4 @@
-/** Checks a change's effects. A change fails if its acceptance test does not examine them. */
+/** The combinator that checks a change's effects. */
 import { jsonEqual } from "../model/values/json-values.ts";
 import { plainJson } from "../model/values/plain-json.ts";
 import type { Check, CheckFailure } from "./define-acceptance.ts";
@@ -39,7 +39,7 @@ function failureOf({ name, payload, at }: Effect, emitted: readonly Effect[]): C
   if (!namesakes[0]) return failure("is missing");
   const same = namesakes.find((effect) => jsonEqual(effect.payload, payload));
   if (same) return failure(`must be due at ${at}, not ${same.at}`);
-  // Values of reserved objects are masked. Importing the name from outbox.ts would add zod to every test bundle.
+  // The payloads are masked for operators, because the name is that of a reserved object.
   const compared = { object: `$effect/${name}`, expected: payload, actual: namesakes[0].payload };
   return { ...failure("has an unexpected payload"), compared };
 }

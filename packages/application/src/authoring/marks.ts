@@ -1,14 +1,13 @@
 /**
- * Counts the combinators in an operation's acceptance test, as a rough measure of its strength. The count is made at
- * bundling and is only displayed. A check written without a combinator counts as `custom`, because it cannot be
- * inspected.
+ * Each combinator marks the check that it returns with its kind and its arguments, so that the engine and the compiler
+ * can tell what an acceptance test is made of.
  */
 import type { AcceptanceView } from "./views.ts";
 
-/** By symbol, because a bundled application carries its own copy of the combinators. */
-export const MARK = Symbol.for("redoubt.check");
+/** The symbol is global, because a bundled application carries its own copy of the combinators. */
+const MARK = Symbol.for("redoubt.check");
 
-export interface Mark {
+interface Mark {
   readonly kind: string;
   readonly inner: readonly unknown[];
   readonly types?: readonly string[] | undefined;
@@ -22,39 +21,35 @@ export const marked = <Check extends object>(
   types?: readonly string[],
 ): Check => Object.assign(check, { [MARK]: { kind, inner, types } satisfies Mark });
 
+const markOf = (check: unknown): Mark | undefined => (check as { [MARK]?: Mark } | undefined)?.[MARK];
+
+/** The checks that a check consists of, with those inside `all`. One that no combinator made has the kind `custom`. */
+export function partsOfCheck(check: unknown): (Mark & { readonly check: unknown })[] {
+  const { kind = "custom", inner = [], types } = markOf(check) ?? {};
+  return kind === "all" ? inner.flatMap(partsOfCheck) : [{ kind, inner, types, check }];
+}
+
 /** The only object types whose changes can make a check fail; undefined if that is not known. */
 export function checkedTypesOf(check: unknown): readonly string[] | undefined {
-  const { kind, inner = [], types } = (check as { [MARK]?: Mark } | undefined)?.[MARK] ?? {};
-  if (kind !== "all") return types;
-  const lists = inner.map(checkedTypesOf);
+  const mark = markOf(check);
+  if (mark?.kind !== "all") return mark?.types;
+  const lists = partsOfCheck(check).map(({ types }) => types);
   return lists.includes(undefined) ? undefined : [...new Set(lists.flatMap((list) => list ?? []))];
 }
 
-/** The text of a check, with that of the combinators' arguments. */
+/** The text of a check, including that of the combinators' arguments. */
 export function textOfCheck(check: unknown): string {
-  const mark = (check as { [MARK]?: Mark } | undefined)?.[MARK];
+  const mark = markOf(check);
   return mark ? JSON.stringify([mark.kind, mark.types, mark.inner.map(textOfCheck)]) : String(check);
 }
 
-interface Expectation {
-  readonly kind: "results-in" | "emits";
-  readonly expected: (view: AcceptanceView) => unknown;
-}
+type Expected = (view: AcceptanceView) => unknown;
 
-/** The functions that were given to `resultsIn` and `emits`, also within `all`. */
-export function expectationsOf(check: unknown): Expectation[] {
-  const { kind, inner = [] } = (check as { [MARK]?: Mark } | undefined)?.[MARK] ?? {};
-  if (kind === "all") return inner.flatMap(expectationsOf);
-  if (kind !== "results-in" && kind !== "emits") return [];
-  return inner.map((expected) => ({ kind, expected: expected as Expectation["expected"] }));
-}
-
-/** The checks that `counts` made, also within `all`. */
-export function countsIn(check: unknown): unknown[] {
-  const { kind, inner = [] } = (check as { [MARK]?: Mark } | undefined)?.[MARK] ?? {};
-  if (kind === "all") return inner.flatMap(countsIn);
-  return kind === "counts" ? [check] : [];
-}
+/** The functions that were given to `resultsIn` and `emits`. */
+export const expectationsOf = (check: unknown): { kind: "results-in" | "emits"; expected: Expected }[] =>
+  partsOfCheck(check).flatMap(({ kind, inner }) =>
+    kind === "results-in" || kind === "emits" ? { kind, expected: inner[0] as Expected } : [],
+  );
 
 /** What `randomField` declares. */
 export interface RandomField {
@@ -62,9 +57,5 @@ export interface RandomField {
   readonly field: string;
 }
 
-/** Also within `all`. */
-export function randomFieldsOf(check: unknown): RandomField[] {
-  const { kind, inner = [] } = (check as { [MARK]?: Mark } | undefined)?.[MARK] ?? {};
-  if (kind === "all") return inner.flatMap(randomFieldsOf);
-  return kind === "random-field" ? (inner as RandomField[]) : [];
-}
+export const randomFieldsOf = (check: unknown): RandomField[] =>
+  partsOfCheck(check).flatMap(({ kind, inner }) => (kind === "random-field" ? (inner as RandomField[]) : []));

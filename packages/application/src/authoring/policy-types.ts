@@ -5,7 +5,7 @@ import type { ContractDefinition, ObjectType, ValueOf } from "./define-contract.
 import type { EffectName, EmittedEffect, PayloadOf } from "./effect-types.ts";
 import type { AcceptanceView, ObjectsView } from "./views.ts";
 
-/** After the colon stands a client's ID, or the name of the operation that was scheduled or that got the provider's event. */
+/** The text after the colon is a client's ID, or the name of the operation that was scheduled or got a provider's event. */
 export type PolicyCaller = "user" | "anonymous" | `client:${string}` | `schedule:${string}` | `provider:${string}`;
 
 export interface CallerView {
@@ -48,10 +48,10 @@ export interface EffectRuleView<Contract extends ContractDefinition = ContractDe
   readonly effects: readonly EmittedEffect<Contract>[];
 }
 
-/** `true` allows everybody whom an operation admits. */
+/** The rule `true` allows everybody whom an operation admits. */
 type Rule<View> = true | ((view: View) => boolean);
 
-/** What has no rule is denied. */
+/** An action that has no rule is denied. */
 export interface Policy<Value = unknown, Data = unknown> {
   readonly read?: Rule<PolicyView<Value, Data>>;
   readonly create?: Rule<PolicyView<Value, Data>>;

@@ -1,6 +1,6 @@
 /** The `counts()` invariants across objects. They also describe a state, which the genesis and the stored objects must be in. */
 import type { Check } from "../../authoring/define-acceptance.ts";
-import { checkedTypesOf, countsIn, textOfCheck } from "../../authoring/marks.ts";
+import { partsOfCheck, textOfCheck } from "../../authoring/marks.ts";
 import type { AcceptanceView as View } from "../../authoring/views.ts";
 import { digestOf } from "../../engine/constraints/predicates.ts";
 import type { Policies } from "../../engine/records/application.ts";
@@ -13,11 +13,11 @@ export function withCounters(contract: ContractJson, policies: Policies | undefi
   const objects = { ...contract.objects };
   const miscountedGenesis: string[] = [];
   for (const [name, across] of Object.entries(policies?.across ?? {}))
-    for (const check of countsIn(across) as Check<View>[]) {
-      const types = checkedTypesOf(check) ?? [];
+    for (const { kind, check, types = [] } of partsOfCheck(across)) {
+      if (kind !== "counts") continue;
       for (const type of types.flatMap((each) => objects[each] ?? []))
         objects[type.type] = { ...type, counters: { ...type.counters, [name]: digestOf(textOfCheck(across)) } };
-      if (!holdsAtGenesis(contract, check, types)) miscountedGenesis.push(name);
+      if (!holdsAtGenesis(contract, check as Check<View>, types)) miscountedGenesis.push(name);
     }
   return { ...contract, objects, ...(miscountedGenesis.length > 0 && { miscountedGenesis }) };
 }

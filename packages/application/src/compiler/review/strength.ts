@@ -1,5 +1,5 @@
 /** Counts the combinators in each acceptance test, as a rough measure of its strength. The count is only displayed. */
-import { type Mark, MARK } from "../../authoring/marks.ts";
+import { partsOfCheck } from "../../authoring/marks.ts";
 import { digestOf } from "../../engine/constraints/predicates.ts";
 import type { AcceptanceApplication } from "../../engine/records/application.ts";
 import type { ContractJson, OperationStrength } from "../../model/contract/contract-json.ts";
@@ -8,16 +8,7 @@ import { guardOf } from "../definition/compile-preconditions.ts";
 /** Counts a check's combinators by kind; `all` counts as its contents. */
 export function countCombinators(check: unknown): Record<string, number> {
   const counts: Record<string, number> = {};
-  const visit = (each: unknown): void => {
-    const mark = typeof each === "function" ? (each as { [MARK]?: Mark })[MARK] : undefined;
-    if (mark?.kind === "all") {
-      for (const inner of mark.inner) visit(inner);
-      return;
-    }
-    const kind = mark?.kind ?? "custom";
-    counts[kind] = (counts[kind] ?? 0) + 1;
-  };
-  visit(check);
+  for (const { kind } of partsOfCheck(check)) counts[kind] = (counts[kind] ?? 0) + 1;
   return counts;
 }
 

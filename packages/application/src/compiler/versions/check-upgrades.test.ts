@@ -3,7 +3,7 @@ import { z } from "zod";
 import { valueNow } from "../../engine/records/upgrades.ts";
 import type { ContractJson, ObjectContract } from "../../model/contract/contract-json.ts";
 import { compileContract } from "../definition/compile-contract.ts";
-import { checkUpgrades, upgradeIndexProblems } from "./check-upgrades.ts";
+import { checkUpgrades } from "./check-upgrades.ts";
 import { changedFields } from "./compare-data.ts";
 
 const fields = {
@@ -44,10 +44,11 @@ type Upgrade = (old: Old) => object;
 
 const RENAMED: Readonly<Record<string, string>> = { draft: "open" };
 const second = contractOf(2);
-const problemsOf = (upgrade: Upgrade): string[] =>
-  upgradeIndexProblems(second, { invoice: { 2: upgrade } }, 'RENAMED = { draft: "open" }').map(
-    ({ message }) => message,
-  );
+
+function problemsOf(upgrade: Upgrade): string[] {
+  const checked = checkUpgrades(second, { invoice: { 2: upgrade } }, 'RENAMED = { draft: "open" }');
+  return checked.ok ? [] : checked.error.map(({ message }) => message);
+}
 
 function upgradedBy(upgrade: Upgrade): unknown {
   const checked = checkUpgrades(second, { invoice: { 2: upgrade } }, 'RENAMED = { draft: "open" }');

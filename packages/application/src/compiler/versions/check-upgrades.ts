@@ -76,12 +76,6 @@ export function checkUpgrades(
   return problems.length > 0 ? fail(problems) : ok({ ...contract, objects });
 }
 
-/** Only the problems that {@link checkUpgrades} finds. */
-export function upgradeIndexProblems(contract: ContractJson, upgrades: unknown, source: string): ContractProblem[] {
-  const checked = checkUpgrades(contract, upgrades, source);
-  return checked.ok ? [] : [...checked.error];
-}
-
 /** Values in the shape of a schema, made of the literals in `source`. Patterns and lengths are ignored. */
 export function sampleObjects(schema: JsonSchema, source: string): unknown[] {
   const samples: Samples = { ...samplesIn(source), isExact: true };

@@ -1,6 +1,6 @@
 /**
- * Features that Redoubt builds out of ordinary objects and operations. Their names begin with `$`, which an application's own
- * cannot, so no access template of an application reaches them. Their definitions are in separate modules, so that workers do not load the schemas.
+ * Features that Redoubt builds out of ordinary objects and operations. Their names begin with `$`, which an
+ * application may not use, so none of its access templates reaches them. The compiler adds their definitions.
  */
 import { CREDENTIALS } from "../accounts/credentials.ts";
 import { OUTBOX_BUILT_IN } from "../effects/outbox-built-in.ts";

@@ -1,4 +1,4 @@
-/** Checks and compares the `onConflict` of operations, which maps conflicts to refusals. */
+/** Checks the `onConflict` of operations, which maps conflicts to refusals. */
 import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
 import type { Predicates } from "../../model/contract/invariant-contract.ts";

@@ -1,4 +1,4 @@
-/** The path, headers and body of a call's request: their checks in a contract, and their values for one payload. */
+/** Builds the path, headers and body of a call's request from one payload. */
 import { fail, ok, type Result } from "@redoubt/shared";
 import type { CallContract, CallOptions } from "../../model/contract/effect-contract.ts";
 

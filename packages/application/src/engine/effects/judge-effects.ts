@@ -3,7 +3,7 @@ import type { CheckFailure } from "../../authoring/define-acceptance.ts";
 import type { AcceptanceView } from "../../authoring/views.ts";
 import type { AcceptanceRoutine } from "../records/application.ts";
 
-/** Runs the test of an operation that may emit. It must read `view.effects` even where it expects none. */
+/** The test must read `view.effects` even where it expects none. */
 export function acceptWithEffects(
   routine: AcceptanceRoutine | undefined,
   view: AcceptanceView,

@@ -6,6 +6,7 @@ import { type ContractJson, type OperationContract, operationOf } from "../../mo
 import { userOf } from "../../model/names/names.ts";
 import { newIdOf, newNumberOf } from "../../model/names/request-facts.ts";
 import { knownValue } from "../../model/schemas/optional-fields.ts";
+import { ownField } from "../../model/values/json-values.ts";
 import { plainJson } from "../../model/values/plain-json.ts";
 import { builtInHandler } from "../acceptance/built-ins.ts";
 import { routineOf } from "../acceptance/prepare-acceptance.ts";
@@ -93,8 +94,7 @@ function handlerOf({ contract, operation, routines, handlers }: OperationRun): A
   const builtIn = builtInHandler(operation) as ((...all: unknown[]) => unknown) | undefined;
   if (builtIn)
     return (transaction, input, context) => builtIn(transaction, input, context, contract, predicatesIn(routines));
-  if (typeof handlers !== "object" || handlers === null || !Object.hasOwn(handlers, operation)) return undefined;
-  const handler = (handlers as Readonly<Record<string, unknown>>)[operation];
+  const handler = ownField(handlers, operation);
   return typeof handler === "function" ? (handler as AnyHandler) : undefined;
 }
 

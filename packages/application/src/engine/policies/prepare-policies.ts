@@ -1,4 +1,4 @@
-/** Takes `$policies`, `$across` and `$effects` from acceptance.ts, checks their form, and describes them in the bundled contract. */
+/** Takes `$policies`, `$across` and `$effects` from acceptance.ts, and checks their form. */
 import { checkedTypesOf } from "../../authoring/marks.ts";
 import type { Policy } from "../../authoring/policy-types.ts";
 import type { ContractProblem } from "../../model/contract/consent.ts";

@@ -5,6 +5,7 @@
  * of the strings and must not be able to slow the check down. Who may see what is decided in confidentiality.ts.
  */
 import { type ContractJson, objectContractOf } from "../../model/contract/contract-json.ts";
+import { ownField } from "../../model/values/json-values.ts";
 import type { ConfidentialOwners, FindConfidential } from "./confidentiality.ts";
 import { CONFIDENTIAL_LENGTH_MIN, normalise } from "./normalise.ts";
 
@@ -148,7 +149,6 @@ const asMap = (owners: Owners): ConfidentialOwners =>
   owners instanceof Map ? owners : new Map([[owners.object, owners.field]]);
 
 function confidentialText(value: unknown, field: string): string {
-  if (typeof value !== "object" || value === null || !Object.hasOwn(value, field)) return "";
-  const text = (value as Readonly<Record<string, unknown>>)[field];
+  const text = ownField(value, field);
   return typeof text === "string" ? normalise(text) : "";
 }

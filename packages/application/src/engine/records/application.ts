@@ -24,7 +24,7 @@ export interface AcceptanceApplication extends Invariants {
   readonly policies?: Policies | undefined;
 }
 
-/** All three, without their contract's types. */
+/** The application's `$policies`, `$effects` and `$across`, without their contract's types. */
 export interface Policies {
   readonly byType: Readonly<Record<string, Policy>>;
   readonly effects: Readonly<Record<string, "open" | ((view: EffectRuleView) => boolean)>>;

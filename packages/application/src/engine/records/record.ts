@@ -44,7 +44,7 @@ export interface AcceptanceRecord {
   readonly accesses?: readonly RecordedAccess[];
   /** Another application version may have made the change, so its writes are upgraded like its reads. */
   readonly isPast?: boolean;
-  /** A handler wanted this result, and met a conflict. It has no index writes, and the caller checks its invariants. */
+  /** A handler produced this result, but it met a conflict. It has no index writes, and the caller checks its invariants. */
   readonly isWanted?: boolean;
   readonly reply: { readonly status: number; readonly body: unknown };
 }

@@ -13,7 +13,7 @@ export const effectLabel = (position: number): string => `$effect${position}`;
 
 export const LABELS = Array.from({ length: EFFECT_LIMITS.perRequestMax }, (_, position) => effectLabel(position));
 
-/** In the order in which they were emitted. Any position counts, because other versions assign them differently. */
+/** Lists the effects in the order of emission. Any position is accepted, because other versions assign them differently. */
 export function placedEffects(
   writes: readonly RecordedWrite[],
   id: Facts["id"],

@@ -1,4 +1,4 @@
-/** Effects as a contract declares them, and as they are kept in its JSON. */
+/** Effects as a compiled contract holds them. */
 import type { JsonSchema } from "./contract-json.ts";
 import type { WebhookScheme } from "./http-contract.ts";
 import type { SerializedSchema } from "./serialized-schema.ts";

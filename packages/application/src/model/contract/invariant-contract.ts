@@ -12,13 +12,13 @@ export interface Transitions {
 
 export interface InvariantsContract {
   readonly immutable?: readonly string[];
-  /** By field. */
+  /** The allowed changes of each field that has any. */
   readonly transitions?: Readonly<Record<string, Transitions>>;
   /** Added by the bundler: by name, a digest of each predicate's text. */
   readonly predicates?: Readonly<Record<string, string>>;
-  /** Added by the bundler: the same for each `counts()` across objects that has its rows or its counters in this type. */
+  /** Added by the bundler: a digest of each `counts()` across objects whose rows or counters are of this type. */
   readonly counters?: Readonly<Record<string, string>>;
-  /** Added by the bundler: a digest of the code of both, with the helpers and constants that it uses. */
+  /** Added by the bundler: a digest of the code of the predicates and counters, with their helpers and constants. */
   readonly invariantCode?: string;
   /** Set by a deployment: the last build that checked the stored objects. Requests of earlier versions must not run any more. */
   readonly checkedAt?: number;

@@ -1,4 +1,4 @@
-/** End users, accounts and secrets as a contract declares them. Types only. */
+/** End users, accounts and secrets as a contract declares them. */
 import type { SerializedSchema } from "./serialized-schema.ts";
 
 export interface UsersDefinition {

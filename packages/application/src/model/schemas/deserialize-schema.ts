@@ -1,5 +1,5 @@
 /**
- * Rebuilds a zod schema from its serialised rules and validates values with it. The regulator, replicas, acceptance
+ * Rebuilds a zod schema from its serialized form and validates values with it. The regulator, replicas, acceptance
  * tests and test kit all use this code. An error names the field, what was expected and the kind of value received, but
  * never a string's content, which may be a secret sent to the wrong place.
  */

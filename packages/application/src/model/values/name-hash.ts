@@ -1,6 +1,6 @@
 /**
- * The SHA-256 behind derived ids and the names of index objects. This package cannot import `node:crypto`, which is several
- * times faster than its own, so the processes that can supply it.
+ * The SHA-256 behind derived ids and the names of index objects. Trusted code cannot import `node:crypto`, which is
+ * several times faster, so the processes that can import it pass it in.
  */
 import { sha256 } from "./hashes.ts";
 

@@ -25,14 +25,7 @@ export const inputAsExecuted = (contract: ContractJson, operation: string, input
   inCanonicalOrder(normalizedInput(contract, operation, input));
 
 /** Who asked for what, and when. */
-export interface RequestFacts {
-  readonly operation: string;
-  readonly applicationVersion: string;
-  readonly input: unknown;
-  readonly principal: string;
-  readonly now: number;
-  readonly seed?: string;
-}
+export type RequestFacts = Omit<AcceptanceRecord, "reads" | "writes" | "reply">;
 
 /** The index writes that an execution server adds at commit. Throws where the server would fail the request. */
 export function indexWritesOf(
