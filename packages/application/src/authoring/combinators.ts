@@ -6,7 +6,7 @@
 import { canonicalJson, LIMITS } from "@redoubt/shared";
 import { fieldsOf, namesFrom, valuesAt } from "../model/names/paths.ts";
 import { ticketValues } from "../model/names/request-facts.ts";
-import { evaluateTemplate, parseTemplate, type Template } from "../model/names/template.ts";
+import { evaluateTemplate, mustParseTemplate, type Template } from "../model/names/template.ts";
 import { changedFields, jsonEqual, ownField } from "../model/values/json-values.ts";
 import type { Check, CheckFailure } from "./define-acceptance.ts";
 import { marked, type RandomField } from "./marks.ts";
@@ -88,7 +88,7 @@ export interface Counter<Row> {
  */
 export function counts<Row, View extends AcceptanceView>(type: string, counter: Counter<Row>): Check<View> {
   const { field, amount = () => 1 } = counter;
-  const template = parsed(counter.in);
+  const template = mustParseTemplate(counter.in);
   const check: Check<View> = (view) => {
     const valueIn = (side: "before" | "after", object: string): unknown =>
       view[side].get(object as `${string}/${string}`);
@@ -120,7 +120,7 @@ export function counts<Row, View extends AcceptanceView>(type: string, counter: 
 
 /** The objects whose counters include this row. */
 export function countingObjects(given: Template | string, row: unknown): string[] {
-  const template = typeof given === "string" ? parsed(given) : given;
+  const template = typeof given === "string" ? mustParseTemplate(given) : given;
   const values = fieldsOf(template).map((steps) => valuesAt(row, steps) ?? []);
   return namesFrom(template, values, LIMITS.objectsPerRequestMax) ?? [];
 }
@@ -140,7 +140,7 @@ export type ChangeableFields = readonly string[] | "all";
 export function onlyChanges<View extends AcceptanceView>(
   allowed: Readonly<Record<string, ChangeableFields>>,
 ): Check<View> {
-  const rules = Object.entries(allowed).map(([source, fields]) => ({ template: parsed(source), fields }));
+  const rules = Object.entries(allowed).map(([source, fields]) => ({ template: mustParseTemplate(source), fields }));
   const check: Check<View> = (view) => {
     const allowedFor = new Map<string, ChangeableFields[]>();
     for (const { template, fields } of rules)
@@ -184,7 +184,7 @@ const comparedField = (object: string, field: string, before: unknown, after: un
  * default). Failed check: `unchanged`.
  */
 export function unchanged<View extends AcceptanceView>(source?: string, fields?: readonly string[]): Check<View> {
-  const template = source === undefined ? undefined : parsed(source);
+  const template = source === undefined ? undefined : mustParseTemplate(source);
   const check: Check<View> = (view) => {
     for (const object of template ? namesOf(template, view) : view.touched) {
       const before: unknown = view.before.get(object as `${string}/${string}`);
@@ -237,7 +237,7 @@ export function randomField<View extends AcceptanceView, Value = unknown>(
   field: string,
   hasForm: (value: Value) => boolean = () => true,
 ): Check<View> {
-  const template = parsed(source);
+  const template = mustParseTemplate(source);
   const declared: RandomField = { objects: (view) => namesOf(template, view), field };
   const check: Check<View> = (view) => {
     for (const object of declared.objects(view)) {
@@ -251,13 +251,6 @@ export function randomField<View extends AcceptanceView, Value = unknown>(
     return undefined;
   };
   return marked("random-field", check, [declared]);
-}
-
-/** Templates are parsed when the routine is loaded. The bundler loads it, so an invalid one never reaches a cluster. */
-function parsed(source: string): Template {
-  const template = parseTemplate(source);
-  if (!template.ok) throw new Error(template.error);
-  return template.value;
 }
 
 /** Templates may use what access templates may: the input, named results, `{$user}` and `{$new}`. */

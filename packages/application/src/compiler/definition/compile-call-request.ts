@@ -2,8 +2,7 @@
 import { DOT_SEGMENT, filled, KEY, keyHeaderOf, PARAMETER, parametersOf } from "../../engine/effects/call-request.ts";
 import type { JsonSchema } from "../../model/contract/contract-json.ts";
 import type { CallOptions } from "../../model/contract/effect-contract.ts";
-
-type Report = (field: string, message: string) => void;
+import type { Report } from "../../model/contract/problems.ts";
 
 export const CALL_OPTIONS = ["path", "body", "headers", "idempotencyHeader", "keyLifetimeSeconds"] as const;
 

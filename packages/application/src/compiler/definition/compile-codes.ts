@@ -2,11 +2,10 @@
 import type { ContractDefinition } from "../../authoring/define-contract.ts";
 import { CODE_PLACEHOLDER, sendsCode } from "../../engine/accounts/code-text.ts";
 import type { ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
+import type { Report } from "../../model/contract/problems.ts";
 import type { AccountContract } from "../../model/contract/users-contract.ts";
 import { typeOfObject } from "../../model/names/names.ts";
 import { fieldAt, typeNameOf } from "../../model/schemas/schema-path.ts";
-
-type Report = (field: string, message: string) => void;
 
 const STORED_FIELD = /^\{(\w+)\.([\w.-]+)\}$/;
 

@@ -5,17 +5,14 @@ import type { ContractDefinition, OperationDefinition } from "../../authoring/de
 import type { EffectDefinition } from "../../authoring/effect-types.ts";
 import type { OperationContract } from "../../model/contract/contract-json.ts";
 import { EFFECT_LIMITS, type EffectAllowances, type EffectContract } from "../../model/contract/effect-contract.ts";
-import { isReserved } from "../../model/names/names.ts";
+import type { Report } from "../../model/contract/problems.ts";
+import { isReserved, LOWER_CASE_NAME } from "../../model/names/names.ts";
 import { nearestName } from "../../model/values/nearest.ts";
 import { compileSchema } from "../schemas/compile-schema.ts";
 import { hasSecrets } from "../schemas/find-secrets.ts";
 import { CALL_OPTIONS } from "./compile-call-request.ts";
 import { compileCall, compileIncoming, isSchedulerOnly } from "./compile-providers.ts";
 import { checkShape } from "./definition-shape.ts";
-
-type Report = (field: string, message: string) => void;
-
-const NAME = /^[a-z][a-z0-9-]{0,63}$/;
 
 /** One address without a display name, which cannot add a recipient. The transport turns a subject's line breaks into spaces. */
 const MAIL_PAYLOAD = z.strictObject({
@@ -36,7 +33,7 @@ export function compileEffects(
   const effects: Record<string, EffectContract> = {};
   for (const [name, effect] of Object.entries(definition.effects ?? {})) {
     const report = reportIn(`effect ${name}`);
-    if (!NAME.test(name)) report("", "an effect's name must be lower-case letters, digits and dashes");
+    if (!LOWER_CASE_NAME.test(name)) report("", "an effect's name must be lower-case letters, digits and dashes");
     if (!checkShape("effect", effect, report) || !hasFieldsOfKind(effect, report)) continue;
     const compiled = compileEffect(name, effect, definition, operations, reportIn);
     if (compiled) effects[name] = compiled;
@@ -46,7 +43,7 @@ export function compileEffects(
     const verify = operation?.route?.verify;
     if (!operation || !verify) continue;
     const report = reportIn(`operation ${name}`);
-    if (!NAME.test(verify.secret))
+    if (!LOWER_CASE_NAME.test(verify.secret))
       report("route", "verify.secret: must be a name in lower-case letters, digits and dashes, not the secret itself");
     // With one secret for two routes, a webhook that was captured on one could be replayed on the other.
     else if (Object.hasOwn(effects, verify.secret))

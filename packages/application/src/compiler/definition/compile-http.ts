@@ -17,9 +17,9 @@ import {
   routeFields,
   typesOf,
 } from "../../model/contract/http-contract.ts";
+import { requires } from "../../model/contract/json-schema.ts";
+import type { Report } from "../../model/contract/problems.ts";
 import { mapSchemas } from "../../model/schemas/schema-walk.ts";
-
-type Report = (field: string, message: string) => void;
 
 /** Paths reserved by the client API. */
 const OWN_PATHS = /^\/(healthz|readyz|v1\/openapi\.json|v1\/(operations|requests)(\/.*)?)$/;
@@ -121,7 +121,7 @@ function checkFields(input: JsonSchema, route: OperationRoute, report: (message:
   if (route.method === "GET" && route.body !== undefined) report("body: a GET request has no body");
   if (route.method !== "GET" && route.body === undefined) return;
   for (const name of body)
-    if (name !== route.body && Array.isArray(input.required) && input.required.includes(name))
+    if (name !== route.body && requires(input, name))
       report(`no request can set the required field "${name}": it is not in the path, the query string or the body`);
 }
 

@@ -11,14 +11,12 @@ import type {
   ObjectContract,
 } from "../../model/contract/contract-json.ts";
 import { alternativesOf, typesOf } from "../../model/contract/http-contract.ts";
+import type { Report } from "../../model/contract/problems.ts";
 import { fieldsOfUnique, type UniqueDeclarations, uniqueEntriesOf } from "../../model/contract/unique-entries.ts";
-import { isReserved } from "../../model/names/names.ts";
+import { CONSTRAINT_NAME, isReserved } from "../../model/names/names.ts";
 import { isScalarSchema, itemsOf, objectField } from "../../model/schemas/schema-path.ts";
 import { compileUnique } from "./compile-unique.ts";
 
-type Report = (field: string, message: string) => void;
-
-const INDEX_NAME = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
 const FIELD = /^(?=.{1,64}$)[A-Za-z_]\w*(\.[A-Za-z_]\w*)*$/;
 /** Indexes and unique constraints per object type. @limit Contracts and queries */
 const INDEXES_MAX = 16;
@@ -45,7 +43,7 @@ export function compileIndexes(
   for (const [name, { by = [], order = [], sum = [], exclusion }] of Object.entries(object.indexes ?? {})) {
     indexes[name] = { by, order, ...(sum.length > 0 && { sum }), ...(exclusion && { exclusion, uncounted: true }) };
     const reportIndex = (message: string): void => report(exclusion ? "noOverlap" : "indexes", `${name}: ${message}`);
-    if (!INDEX_NAME.test(name)) reportIndex("the name must be letters, digits and dashes");
+    if (!CONSTRAINT_NAME.test(name)) reportIndex("the name must be letters, digits and dashes");
     const fields = [...by, ...order.map(orderPath)];
     if (schema) {
       checkFields(schema, fields, by, reportIndex);

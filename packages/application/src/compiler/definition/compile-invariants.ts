@@ -6,9 +6,9 @@ import { conditionOf } from "../../engine/indexes/index-entries.ts";
 import type { IndexContract, JsonSchema, Scalar } from "../../model/contract/contract-json.ts";
 import { alternativesOf, typesOf } from "../../model/contract/http-contract.ts";
 import type { InvariantsContract, Transitions } from "../../model/contract/invariant-contract.ts";
+import type { Report } from "../../model/contract/problems.ts";
 import { isScalarSchema, literalsOf, objectField } from "../../model/schemas/schema-path.ts";
 
-type Report = (field: string, message: string) => void;
 type ReportOne = (message: string) => void;
 
 const scalarShape = () => z.union([z.string(), z.number(), z.boolean(), z.null()], "a constant");

@@ -7,6 +7,7 @@ import {
   objectContractOf,
 } from "../../model/contract/contract-json.ts";
 import { alternativesOf, fieldSchemas, typesOf } from "../../model/contract/http-contract.ts";
+import { requires } from "../../model/contract/json-schema.ts";
 import { isReserved } from "../../model/names/names.ts";
 import { fieldsOf } from "../../model/names/paths.ts";
 import { parseTemplate, type PathStep } from "../../model/names/template.ts";
@@ -113,7 +114,7 @@ function isAlwaysSet(schema: JsonSchema, [step, ...rest]: readonly PathStep[]): 
   if (name === undefined) return !typesOf(schema).has("null");
   return alternativesOf(schema).every((each) => {
     const field = fieldSchemas(each).get(name);
-    const isRequired = Array.isArray(each.required) && each.required.includes(name);
+    const isRequired = requires(each, name);
     return field !== undefined && (isRequired || "default" in field) && isAlwaysSet(field, rest);
   });
 }

@@ -1,10 +1,9 @@
 /** Resolves the guards and `orRefuse` entries of a contract. Only the workers in a bundle evaluate the result. */
 import type { AccessDefinition, ContractDefinition, OperationDefinition } from "../../authoring/define-contract.ts";
 import type { OperationContract, Precondition } from "../../model/contract/contract-json.ts";
+import type { Report } from "../../model/contract/problems.ts";
 import { nearestName } from "../../model/values/nearest.ts";
 import { SHAPES } from "./definition-shape.ts";
-
-type Report = (field: string, message: string) => void;
 
 /** Gives each operation the access entries of its guard, and the shared refusals that it uses. */
 export function withGuards(definition: ContractDefinition, reportIn: (where: string) => Report): ContractDefinition {

@@ -6,12 +6,11 @@ import type { CallDefinition } from "../../authoring/effect-types.ts";
 import type { OperationContract } from "../../model/contract/contract-json.ts";
 import { EFFECT_LIMITS, type EffectContract } from "../../model/contract/effect-contract.ts";
 import { publicUrlFields, routeFields, type RouteVerification } from "../../model/contract/http-contract.ts";
+import type { Report } from "../../model/contract/problems.ts";
 import { narrowings } from "../../model/schemas/schema-inclusion.ts";
 import { compileSchema } from "../schemas/compile-schema.ts";
 import { hasSecrets } from "../schemas/find-secrets.ts";
 import { compileRequest } from "./compile-call-request.ts";
-
-type Report = (field: string, message: string) => void;
 
 export const isSchedulerOnly = ({ allow }: Pick<OperationContract, "allow">): boolean => allow.includes(SCHEDULER_ONLY);
 

@@ -10,10 +10,9 @@ import {
   uniqueEntriesOf,
   type UniqueEntry,
 } from "../../model/contract/unique-entries.ts";
+import { CONSTRAINT_NAME } from "../../model/names/names.ts";
 
 type Filters = NonNullable<AccessDefinition["where"]>;
-
-const NAME = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
 
 export function compileUnique(object: ObjectDefinition, report: (message: string) => void): UniqueDeclarations {
   const entries = (object.unique ?? []).map((each): UniqueDefinition => ("fields" in each ? each : { fields: each }));
@@ -47,7 +46,7 @@ function checkNames(
     const { name } = entry;
     if (name === undefined && !isPartial(entry)) continue;
     const others = entries.filter((_, other) => other !== at).flatMap(namesOf);
-    if (name !== undefined && !NAME.test(name))
+    if (name !== undefined && !CONSTRAINT_NAME.test(name))
       report(`the name "${name}" must be at most 64 letters, digits and dashes, and begin with a letter`);
     else if (taken.includes(nameOf(entry)) || others.includes(nameOf(entry)))
       report(`"${nameOf(entry)}" also names another constraint of this type; give the entry a name of its own`);

@@ -4,12 +4,12 @@
  */
 import { z } from "zod";
 import { ROUTE_METHODS, WEBHOOK_SCHEMES } from "../../model/contract/http-contract.ts";
+import type { Report } from "../../model/contract/problems.ts";
 import { describe } from "../../model/names/template.ts";
+import { valueAt } from "../../model/values/json-values.ts";
 import { nearestName } from "../../model/values/nearest.ts";
 import { conditionShape, invariantShapes } from "./compile-invariants.ts";
 import { ACCOUNT_SHAPE, USERS_SHAPE } from "./users-shapes.ts";
-
-type Report = (field: string, message: string) => void;
 
 const text = z.string();
 const schema = z.custom<z.ZodType>((value) => typeof value === "object" && value !== null && "_zod" in value);
@@ -227,10 +227,4 @@ function inner(shape: unknown): Inner {
   const definition = (shape as z.ZodType | undefined)?._zod.def as Inner | undefined;
   const wrapped = definition?.innerType ?? definition?.options?.find((option) => inner(option).shape);
   return wrapped === undefined ? (definition ?? {}) : inner(wrapped);
-}
-
-function valueAt(value: unknown, path: readonly PropertyKey[]): unknown {
-  let current = value;
-  for (const step of path) current = (current as Readonly<Record<PropertyKey, unknown>> | undefined)?.[step];
-  return current;
 }

@@ -2,11 +2,11 @@
 import { checkedTypesOf, textOfCheck } from "../../authoring/marks.ts";
 import type { Policy } from "../../authoring/policy-types.ts";
 import { digestOf } from "../../engine/constraints/predicates.ts";
-import { ownValue } from "../../engine/indexes/index-entries.ts";
 import type { Rules } from "../../engine/policies/effect-rules.ts";
 import type { Policies } from "../../engine/records/application.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
 import { POLICY_ACTIONS, type PolicyContract } from "../../model/contract/policy-contract.ts";
+import { ownField } from "../../model/values/json-values.ts";
 
 export const describedEffectRules = (rules: Rules): Record<string, string> =>
   Object.fromEntries(Object.entries(rules).map(([name, rule]) => [name, rule === "open" ? "all" : digestOf(rule)]));
@@ -25,7 +25,7 @@ function described(policy: Policy): PolicyContract {
 export function withPolicies(contract: ContractJson, policies: Policies | undefined): ContractJson {
   if (!policies) return contract;
   const objects = Object.entries(contract.objects).map(([name, type]) => {
-    const policy = ownValue(policies.byType, name) as Policy | undefined;
+    const policy = ownField(policies.byType, name) as Policy | undefined;
     return [name, policy ? { ...type, policy: described(policy) } : type];
   });
   const across = Object.entries(policies.across).map(([name, check]) => [name, checkedTypesOf(check) ?? []]);

@@ -10,10 +10,10 @@ import {
   objectContractOf,
   type OperationContract,
 } from "../../model/contract/contract-json.ts";
+import type { Report } from "../../model/contract/problems.ts";
 import { PLAIN_KEY } from "../../model/names/names.ts";
 import { parseTemplate, type PathStep } from "../../model/names/template.ts";
-
-type Report = (field: string, message: string) => void;
+import { isObject } from "../../model/values/json-values.ts";
 
 /** Name of a role. @limit Contracts and queries */
 const ROLE_LENGTH_MAX = 63;
@@ -79,9 +79,7 @@ function unusable(contract: ContractJson, operation: OperationContract, entry: A
     : undefined;
 }
 
-const isSchema = (value: unknown): value is JsonSchema =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-const schemaOf = (value: unknown): JsonSchema => (isSchema(value) ? value : {});
+const schemaOf = (value: unknown): JsonSchema => (isObject(value) ? value : {});
 const numberOf = (value: unknown, otherwise: number): number => (typeof value === "number" ? value : otherwise);
 const requiredOf = ({ required }: JsonSchema): readonly string[] => (Array.isArray(required) ? required : []);
 
@@ -138,7 +136,7 @@ function impossibility(schema: JsonSchema, bytesMax: number, path = ""): string 
 }
 
 function ownImpossibility(schema: JsonSchema, bytesMax: number): string | undefined {
-  const isNever = isSchema(schema.not) && Object.keys(schema.not).length === 0;
+  const isNever = isObject(schema.not) && Object.keys(schema.not).length === 0;
   if (isNever || (Array.isArray(schema.enum) && schema.enum.length === 0)) return "allows no value";
   for (const [unit, min, max] of [
     ["characters", schema.minLength, schema.maxLength],

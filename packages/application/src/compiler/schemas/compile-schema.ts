@@ -5,6 +5,7 @@
 import { z } from "zod";
 import type * as core from "zod/v4/core";
 import type { JsonSchema } from "../../model/contract/contract-json.ts";
+import type { Report } from "../../model/contract/problems.ts";
 import type { SerializedSchema } from "../../model/contract/serialized-schema.ts";
 import { deserializeSchema } from "../../model/schemas/deserialize-schema.ts";
 import { withoutReferences } from "../../model/schemas/schema-walk.ts";
@@ -16,8 +17,6 @@ export interface CompiledSchema {
   readonly json: JsonSchema;
   readonly rules: SerializedSchema;
 }
-
-type Report = (field: string, message: string) => void;
 
 /** Undefined when part of the schema cannot be enforced. Each problem is reported with its field path. */
 export function compileSchema(schema: z.ZodType, field: string, report: Report): CompiledSchema | undefined {

@@ -1,5 +1,10 @@
 /** Finds the fields that `secret()` has marked in a serialized schema. */
-import type { SchemaNode, SerializedSchema, SerializedValue } from "../../model/contract/serialized-schema.ts";
+import {
+  placesIn,
+  type SchemaNode,
+  type SerializedSchema,
+  type SerializedValue,
+} from "../../model/contract/serialized-schema.ts";
 
 const memberOf = (node: SchemaNode, name: string): SerializedValue | undefined =>
   node.definition.find(([each]) => each === name)?.[1];
@@ -38,7 +43,7 @@ export function findSecrets(rules: SerializedSchema): FoundSecrets {
     const marked = isSecret || isMarked(node);
     if (!marked && !reachesSecret(rules, place)) return ["node", place];
     const below = (written: SerializedValue | undefined, at: string, inherits: boolean): SerializedValue =>
-      visit(placesIn(written ?? null)[0] as number, at, inherits, [...above, place]);
+      visit(placesIn(written)[0] as number, at, inherits, [...above, place]);
     const refuse = (message: string): SerializedValue => {
       problems.push(path === "" ? message : `${path}: ${message}`);
       return ["node", place];
@@ -56,7 +61,7 @@ export function findSecrets(rules: SerializedSchema): FoundSecrets {
     if (marked) return refuse("secret() takes a string schema without a default or coercion, such as z.string()");
     if (node.construct === "ZodArray") return copyWith("element", below(memberOf(node, "element"), `${path}[]`, false));
     const shape = memberOf(node, "shape");
-    const isCaught = placesIn(memberOf(node, "catchall") ?? null).some((each) => reachesSecret(rules, each));
+    const isCaught = placesIn(memberOf(node, "catchall")).some((each) => reachesSecret(rules, each));
     if (node.construct !== "ZodObject" || isCaught || !Array.isArray(shape))
       return refuse("secret() may be inside objects, arrays, optional() and nullable() only");
     const members = (shape[1] as readonly (readonly [string, SerializedValue])[]).map(([name, member]) => {
@@ -69,13 +74,6 @@ export function findSecrets(rules: SerializedSchema): FoundSecrets {
   const [root = 0] = placesIn(visit(0, "", false, []));
   nodes[0] = nodes[root] as SchemaNode;
   return { fields, sealed: { nodes, alters: rules.alters }, problems };
-}
-
-function placesIn(written: SerializedValue): number[] {
-  if (written === null || typeof written !== "object") return [];
-  if (written[0] === "node") return [written[1]];
-  if (written[0] === "list") return written[1].flatMap(placesIn);
-  return written[0] === "fields" ? written[1].flatMap(([, value]) => placesIn(value)) : [];
 }
 
 function reachesSecret(rules: SerializedSchema, place: number, seen: Set<number> = new Set()): boolean {

@@ -11,6 +11,7 @@ import { type Path, pathsOf, setPathsOf } from "../../engine/scope/step-paths.ts
 import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { ContractJson, JsonSchema, ObjectContract } from "../../model/contract/contract-json.ts";
 import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../../model/contract/http-contract.ts";
+import { requires } from "../../model/contract/json-schema.ts";
 import { valuesAt } from "../../model/names/paths.ts";
 import type { PathStep } from "../../model/names/template.ts";
 import { literalsOf } from "../../model/schemas/schema-path.ts";
@@ -177,7 +178,7 @@ function sampleOf(given: JsonSchema, samples: Samples, next: () => number, depth
         const value = sampleOf(field, samples, next, depth + 1);
         if (turn !== 1) return [name, value];
         // One sample leaves everything empty that may be.
-        const isRequired = Array.isArray(object.required) && object.required.includes(name);
+        const isRequired = requires(object, name);
         return [name, typesOf(field).has("null") ? null : isRequired || "default" in field ? value : undefined];
       }),
     );

@@ -1,12 +1,11 @@
 /** Compares what two versions answer to conflicts. */
 import { conflictKey, conflictsOf, refusalOnConflict } from "../../engine/constraints/constraints.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
+import type { ReportAt } from "../../model/contract/problems.ts";
 import { uniqueEntriesOf } from "../../model/contract/unique-entries.ts";
 
-type Report = (where: string, field: string, message: string) => void;
-
 /** Clients may depend on the response to a conflict, and on the name in it. */
-export function compareConflicts(before: ContractJson, after: ContractJson, note: Report): void {
+export function compareConflicts(before: ContractJson, after: ContractJson, note: ReportAt): void {
   for (const old of Object.values(before.objects)) {
     const next = Object.hasOwn(after.objects, old.type) ? after.objects[old.type] : undefined;
     const entries = next ? uniqueEntriesOf(next) : [];

@@ -8,6 +8,7 @@ import {
   type OperationContract,
 } from "../../model/contract/contract-json.ts";
 import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../../model/contract/http-contract.ts";
+import { requires } from "../../model/contract/json-schema.ts";
 import { literalsOf } from "../../model/schemas/schema-path.ts";
 
 /** The indexed fields in which a stored object may have other values for one version than for the other. */
@@ -48,7 +49,7 @@ function valuesOf(object: JsonSchema, field: string): IndexedValues {
   for (const name of field.split(".")) {
     const parent = alternativesOf(schema).find(({ type }) => type === "object") ?? {};
     schema = fieldSchemas(parent).get(name) ?? {};
-    const isSet = (Array.isArray(parent.required) && parent.required.includes(name)) || "default" in schema;
+    const isSet = requires(parent, name) || "default" in schema;
     mayBeNull ||= !isSet || typesOf(schema).has("null");
   }
   return { schemas: alternativesOf(itemsOf(schema) ?? schema).filter(({ type }) => type !== "null"), mayBeNull };

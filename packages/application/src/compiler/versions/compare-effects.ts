@@ -1,10 +1,10 @@
 /** What a later version may change about effects while the outbox still holds some of the earlier one. */
 import { keyHeaderOf } from "../../engine/effects/call-request.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
+import type { ReportAt } from "../../model/contract/problems.ts";
 import { narrowings } from "../../model/schemas/schema-inclusion.ts";
 
-type Report = (where: string, field: string, message: string) => void;
-type Reports = Readonly<Record<"problem" | "consent" | "note", Report>>;
+type Reports = Readonly<Record<"problem" | "consent" | "note", ReportAt>>;
 
 const CHECK = 'first check that "redoubt effect list" shows none as pending or failed';
 

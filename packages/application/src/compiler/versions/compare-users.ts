@@ -7,10 +7,9 @@ import {
   type OperationContract,
   operationOf,
 } from "../../model/contract/contract-json.ts";
+import type { ReportAt } from "../../model/contract/problems.ts";
 
-type Report = (where: string, field: string, message: string) => void;
-
-export function compareUsers(before: ContractJson, after: ContractJson, problem: Report, note: Report): void {
+export function compareUsers(before: ContractJson, after: ContractJson, problem: ReportAt, note: ReportAt): void {
   if (before.users && !after.users) problem("contract", "users", "was removed, so end users would be refused");
   if (before.users && after.users && ![after.users.scheme, "Bearer"].includes(before.users.scheme))
     problem("contract", "users", `clients that send the scheme ${before.users.scheme} would be refused`);

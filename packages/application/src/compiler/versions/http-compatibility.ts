@@ -8,15 +8,14 @@ import {
   publicUrlFields,
   routeFields,
 } from "../../model/contract/http-contract.ts";
+import type { ReportAt } from "../../model/contract/problems.ts";
 import { jsonEqual } from "../../model/values/json-values.ts";
-
-type Report = (where: string, field: string, message: string) => void;
 
 export function compareRoutes(
   before: OperationContract,
   after: OperationContract,
   where: string,
-  { problem, consent, note }: Readonly<Record<"problem" | "consent" | "note", Report>>,
+  { problem, consent, note }: Readonly<Record<"problem" | "consent" | "note", ReportAt>>,
 ): void {
   const filled = publicUrlFields(after.input);
   for (const field of publicUrlFields(before.input))
@@ -62,7 +61,7 @@ export function compareHttp(
   before: ContractJson,
   after: ContractJson,
   isInUse: (operation: string) => boolean,
-  note: Report,
+  note: ReportAt,
 ): void {
   // Taking access away from an origin may be the purpose of the version.
   const origins = after.cors?.origins ?? [];

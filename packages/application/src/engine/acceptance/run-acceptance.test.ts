@@ -33,7 +33,7 @@ test("of several faults, the verdict names the one whose check comes first", () 
     ["policy", { user: "eve" }],
   ] as const;
   const verdictWith = (given: readonly (typeof faults)[number][]) => {
-    const made = given.reduceRight<typeof right>((all, [, fault]) => ({ ...all, ...fault }), right);
+    const made = Object.assign({}, right, ...given.map(([, fault]) => fault).reverse());
     return kit.judge({
       operation: made.operation,
       applicationVersion: "",

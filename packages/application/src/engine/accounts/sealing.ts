@@ -3,6 +3,7 @@ import type { OperationContract } from "../../model/contract/contract-json.ts";
 import type { SecretsContract } from "../../model/contract/users-contract.ts";
 import type { FieldProblem } from "../../model/names/template.ts";
 import { deserializeSchema, type ReadValue, type ValueReader } from "../../model/schemas/deserialize-schema.ts";
+import { isObject } from "../../model/values/json-values.ts";
 
 /** Replaces a login's password, so that nothing derived from it is stored. */
 export const OMITTED_PASSWORD = "(omitted)";
@@ -24,9 +25,6 @@ const withoutValue = (problem: FieldProblem): FieldProblem => ({ ...problem, got
 
 export const passwordPathOf = ({ account }: OperationContract): string | undefined =>
   account && "password" in account ? account.password : undefined;
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** The value at a path such as `user.password`; undefined when there is none. */
 export function valueAtPath(value: unknown, path: string): unknown {

@@ -9,8 +9,8 @@ import {
   type Scalar,
 } from "../../model/contract/contract-json.ts";
 import type { Predicates } from "../../model/contract/invariant-contract.ts";
-import { copyOf, jsonEqual } from "../../model/values/json-values.ts";
-import { fieldValue, ownValue, scalarOf } from "../indexes/index-entries.ts";
+import { copyOf, jsonEqual, ownField } from "../../model/values/json-values.ts";
+import { fieldValue, scalarOf } from "../indexes/index-entries.ts";
 import type { ObjectChange } from "../indexes/index-store.ts";
 import { isInverted } from "../indexes/object-entries.ts";
 import { immutableName, invariantsOf, transitionsName } from "./constraints.ts";
@@ -103,7 +103,7 @@ function wrongStep(
       return { kind: "immutable", name: immutableName(field), problem: `changes its ${field}` };
   for (const [field, { initial, next }] of Object.entries(transitions ?? {})) {
     const [from, to] = [scalarOf(fieldValue(before, field)), scalarOf(fieldValue(after, field))];
-    const allowed = before === null ? initial : [from, ...((ownValue(next, String(from)) ?? []) as Scalar[])];
+    const allowed = before === null ? initial : [from, ...((ownField(next, String(from)) ?? []) as Scalar[])];
     if (allowed && !allowed.includes(to))
       return {
         kind: "transition",

@@ -2,20 +2,18 @@
 import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
 import type { Predicates } from "../../model/contract/invariant-contract.ts";
-import { isReserved } from "../../model/names/names.ts";
+import { CONSTRAINT_NAME, isReserved } from "../../model/names/names.ts";
 import { sha256 } from "../../model/values/hashes.ts";
-import { copyOf } from "../../model/values/json-values.ts";
-import { ownValue } from "../indexes/index-entries.ts";
+import { copyOf, ownField } from "../../model/values/json-values.ts";
 
 export const PREDICATES_KEY = "$invariants";
-const NAME = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
 
 /** `routines` is the default export of acceptance.ts. */
 export const predicatesIn = (routines: unknown): Predicates | undefined =>
-  ownValue(routines, PREDICATES_KEY) as Predicates | undefined;
+  ownField(routines, PREDICATES_KEY) as Predicates | undefined;
 
 export const predicatesOf = (predicates: Predicates | undefined, type: string): Predicates[string] | undefined =>
-  ownValue(predicates, type) as Predicates[string] | undefined;
+  ownField(predicates, type) as Predicates[string] | undefined;
 
 /** A predicate that throws does not hold. */
 export function holds(predicate: (value: unknown) => unknown, value: unknown): boolean {
@@ -34,7 +32,7 @@ export function predicateProblems(contract: ContractJson, predicates: Predicates
     if (typeof named !== "object") report('expected named functions, such as { "not-empty": (value) => … }');
     else
       for (const [name, predicate] of Object.entries(named ?? {})) {
-        if (!NAME.test(name)) report(`"${name}" must be letters, digits and dashes`);
+        if (!CONSTRAINT_NAME.test(name)) report(`"${name}" must be letters, digits and dashes`);
         if (typeof predicate !== "function") report(`"${name}" must be a function`);
       }
   }

@@ -8,6 +8,7 @@ import type { IndexContract, ObjectContract } from "../../model/contract/contrac
 import type { Exclusion } from "../../model/contract/invariant-contract.ts";
 import { keyOfObject, treeName } from "../../model/names/names.ts";
 import { jsonEqual } from "../../model/values/json-values.ts";
+import { memoized } from "../../model/values/memoized.ts";
 import { compareScalars, type Entry, indexComparator } from "../indexes/index-entries.ts";
 import type { IndexStore, ObjectChange } from "../indexes/index-store.ts";
 import type { IndexTree } from "../indexes/index-tree.ts";
@@ -19,18 +20,11 @@ export interface RangeIndex extends IndexContract {
   readonly exclusion: Exclusion;
 }
 
-const known = new WeakMap<ObjectContract, readonly RangeIndex[]>();
-
-export function rangeIndexesOf(type: ObjectContract): readonly RangeIndex[] {
-  let found = known.get(type);
-  if (!found) {
-    found = Object.entries(type.indexes ?? {}).flatMap(([stored, { by, order, exclusion }]) =>
-      exclusion ? { type: type.type, stored, by, order, exclusion } : [],
-    );
-    known.set(type, found);
-  }
-  return found;
-}
+export const rangeIndexesOf = memoized((type: ObjectContract): readonly RangeIndex[] =>
+  Object.entries(type.indexes ?? {}).flatMap(([stored, { by, order, exclusion }]) =>
+    exclusion ? { type: type.type, stored, by, order, exclusion } : [],
+  ),
+);
 
 export function overlap({ by, exclusion }: RangeIndex, one: Entry, other: Entry): boolean {
   const startsBeforeEnd = (starting: Entry, ending: Entry): boolean => {

@@ -1,8 +1,7 @@
 /** Builds the path, headers and body of a call's request from one payload. */
 import { fail, ok, type Result } from "@redoubt/shared";
 import type { CallContract, CallOptions } from "../../model/contract/effect-contract.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
+import type { JsonObject } from "../../model/values/json-values.ts";
 
 export const KEY = "$key";
 export const PARAMETER = /\{([^{}]+)\}/g;
@@ -43,7 +42,7 @@ export interface CallRequest {
 /** Fails if a value of the payload would lead to another path than the declared one. */
 export function callRequest(call: CallContract, key: string, payload: unknown): Result<CallRequest, string> {
   const { path = "" } = call;
-  const fields = Object(payload) as Fields;
+  const fields = Object(payload) as JsonObject;
   const field = (name: string): unknown => (Object.hasOwn(fields, name) ? fields[name] : undefined);
   const text = (name: string): string => String(field(name) ?? "");
   const parameters = parametersOf(path);

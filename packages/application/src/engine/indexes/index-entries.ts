@@ -4,6 +4,7 @@ import type { IndexContract, ObjectContract, Scalar } from "../../model/contract
 import type { Condition } from "../../model/contract/invariant-contract.ts";
 import { fieldsOfUnique, type UniqueDeclarations, uniqueEntriesOf } from "../../model/contract/unique-entries.ts";
 import { sha256 } from "../../model/values/hashes.ts";
+import { ownField } from "../../model/values/json-values.ts";
 
 /** The values of the index's `by` fields, then of its `order` fields, then the object's key. */
 export type Entry = readonly Scalar[];
@@ -18,13 +19,8 @@ const TEXT_LENGTH_MAX = 128;
 
 /** The value at a dotted path; undefined when it is absent. Only own properties count. */
 export function fieldValue(value: unknown, path: string): unknown {
-  return path.includes(".") ? path.split(".").reduce(ownValue, value) : ownValue(value, path);
+  return path.includes(".") ? path.split(".").reduce(ownField, value) : ownField(value, path);
 }
-
-export const ownValue = (value: unknown, name: string): unknown =>
-  typeof value === "object" && value !== null && Object.hasOwn(value, name)
-    ? (value as Readonly<Record<string, unknown>>)[name]
-    : undefined;
 
 /** Absent fields and values that cannot be compared count as null. */
 export const scalarOf = (value: unknown): Scalar =>

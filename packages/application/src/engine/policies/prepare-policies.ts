@@ -4,18 +4,17 @@ import type { Policy } from "../../authoring/policy-types.ts";
 import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
 import { POLICY_ACTIONS } from "../../model/contract/policy-contract.ts";
-import { isReserved } from "../../model/names/names.ts";
-import { ownValue } from "../indexes/index-entries.ts";
+import { CONSTRAINT_NAME, isReserved } from "../../model/names/names.ts";
+import { ownField } from "../../model/values/json-values.ts";
 import type { Policies } from "../records/application.ts";
 import { effectRuleProblems } from "./effect-rules.ts";
 
 export const POLICY_KEYS: readonly string[] = ["$policies", "$across", "$effects"];
 const OPEN: Policy = { read: true, create: true, change: true, delete: true };
-const NAME = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
 
 /** `routines` is the default export of acceptance.ts. */
 export function policiesIn(routines: unknown): Policies | undefined {
-  const [byType, across, effects] = POLICY_KEYS.map((key) => ownValue(routines, key));
+  const [byType, across, effects] = POLICY_KEYS.map((key) => ownField(routines, key));
   if (!(byType ?? across ?? effects)) return undefined;
   const policies = Object.entries(byType ?? {}).map(([type, policy]) => [type, policy === "open" ? OPEN : policy]);
   return { byType: Object.fromEntries(policies), across: across ?? {}, effects: effects ?? {} } as Policies;
@@ -34,7 +33,7 @@ export function policyProblems(contract: ContractJson, policies: Policies | unde
   }
   for (const [name, check] of Object.entries(policies?.across ?? {})) {
     const report = (message: string) => problems.push({ where: "acceptance.ts", field: "$across", message });
-    if (!NAME.test(name)) report(`"${name}" must be letters, digits and dashes`);
+    if (!CONSTRAINT_NAME.test(name)) report(`"${name}" must be letters, digits and dashes`);
     if (typeof check !== "function") report(`"${name}" must be a check, such as conserves(…) or counts(…)`);
     for (const type of checkedTypesOf(check) ?? [])
       if (!isOwn(type)) report(`"${name}" names the object type ${type}, which the contract does not have`);

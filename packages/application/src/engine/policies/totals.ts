@@ -5,6 +5,7 @@
  */
 import type { JsonSchema } from "../../model/contract/contract-json.ts";
 import { alternativesOf, fieldSchemas, itemsOf } from "../../model/contract/http-contract.ts";
+import { requires } from "../../model/contract/json-schema.ts";
 import { literalsOf } from "../../model/schemas/schema-path.ts";
 import { ownField } from "../../model/values/json-values.ts";
 import { courseOf, probe, type Probe, type Rule } from "./probe.ts";
@@ -116,10 +117,9 @@ export class Row {
 function fieldOf(schema: JsonSchema, name: string): JsonSchema {
   const objects = alternativesOf(schema).filter(({ type }) => type === "object");
   const ofEach = objects.flatMap((each): JsonSchema[] => {
-    const { required, additionalProperties: other = true } = each;
+    const { additionalProperties: other = true } = each;
     const field = fieldSchemas(each).get(name) ?? (other === true ? {} : other || undefined);
-    const isRequired = Array.isArray(required) && required.includes(name);
-    return [...(field ? [field as JsonSchema] : []), ...(isRequired ? [] : [{ const: undefined }])];
+    return [...(field ? [field as JsonSchema] : []), ...(requires(each, name) ? [] : [{ const: undefined }])];
   });
   return ofEach.length > 0 ? { anyOf: ofEach } : {};
 }

@@ -5,21 +5,18 @@
 import type { ContractDefinition } from "../../authoring/define-contract.ts";
 import type { ObjectName, Transaction } from "../../authoring/define-execution.ts";
 import type { AcceptanceView } from "../../authoring/views.ts";
+import { isObject } from "../../model/values/json-values.ts";
 import { namedData } from "../scope/named-data.ts";
 import type { Scope } from "../scope/scope.ts";
 import { objectsView } from "./acceptance-view.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
 type ExposingScope = Pick<Scope, "results" | "policy">;
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 const pathsBelow = (paths: readonly string[], name: string): string[] =>
   paths.flatMap((path) => (path.startsWith(`${name}.`) ? path.slice(name.length + 1) : []));
 
 function picked(value: unknown, paths: readonly string[]): unknown {
-  if (!isFields(value)) return value;
+  if (!isObject(value)) return value;
   const fields = Object.entries(value).flatMap(([name, field]) => {
     if (paths.includes(name)) return [[name, field]];
     const below = pathsBelow(paths, name);
@@ -29,7 +26,7 @@ function picked(value: unknown, paths: readonly string[]): unknown {
 }
 
 function merged(before: unknown, written: unknown, paths: readonly string[]): unknown {
-  if (!isFields(before) || !isFields(written)) return written;
+  if (!isObject(before) || !isObject(written)) return written;
   const kept = Object.entries(before).flatMap(([name, field]) => {
     if (paths.includes(name)) return [];
     const below = pathsBelow(paths, name);

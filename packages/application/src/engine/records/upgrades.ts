@@ -8,15 +8,15 @@
 import type { ContractProblem } from "../../model/contract/consent.ts";
 import { type ContractJson, objectContractOf } from "../../model/contract/contract-json.ts";
 import { projected } from "../../model/schemas/schema-inclusion.ts";
-import { copyOf } from "../../model/values/json-values.ts";
-import { differsIn, ownValue } from "../indexes/index-entries.ts";
+import { copyOf, ownField } from "../../model/values/json-values.ts";
+import { differsIn } from "../indexes/index-entries.ts";
 import { buildOf, partsOf } from "../indexes/stored-names.ts";
 
 type Step = (value: unknown) => unknown;
 
 export function stepOf(upgrades: unknown, type: string, version: number): Step | undefined {
-  const ofType = ownValue(upgrades, type);
-  const step = ownValue(ofType, String(version));
+  const ofType = ownField(upgrades, type);
+  const step = ownField(ofType, String(version));
   return typeof step === "function" ? (step as Step) : undefined;
 }
 

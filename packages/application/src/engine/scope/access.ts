@@ -14,8 +14,9 @@ import {
 } from "../../model/contract/contract-json.ts";
 import { isReserved, LINKED_CORRELATION } from "../../model/names/names.ts";
 import type { RequestFacts } from "../../model/names/request-facts.ts";
-import { evaluateTemplate, type FieldProblem, parseTemplate, type Template } from "../../model/names/template.ts";
+import { evaluateTemplate, type FieldProblem, mustParseTemplate, type Template } from "../../model/names/template.ts";
 import { normalizedInput } from "../../model/schemas/contract-readers.ts";
+import { memoized } from "../../model/values/memoized.ts";
 import { staticScope } from "./scope.ts";
 
 /** One object a request may touch, and how. */
@@ -37,9 +38,6 @@ interface ParsedAccess {
 
 /** Also matches the prefixes by which linked objects are declared. */
 const LINKED_NAME = /^[\w$%.~+/-]+$/;
-
-const parsed = new WeakMap<ContractJson, Map<string, ParsedAccess>>();
-const keyPatterns = new WeakMap<ObjectContract, { readonly parts: number; readonly correlated: number }>();
 
 /**
  * The objects that an operation with this input may touch, without repetition, in the order of the templates. An object
@@ -124,44 +122,25 @@ export function correlationOf(contract: ContractJson, object: string): string | 
   return correlation;
 }
 
-/** The number of parts in this type's keys, and which one co-located objects share. Called per object and request. */
-function keyPatternOf(type: ObjectContract): { readonly parts: number; readonly correlated: number } {
-  let pattern = keyPatterns.get(type);
-  if (!pattern) {
-    const parts = type.key.split("/");
-    pattern = { parts: parts.length, correlated: parts.indexOf(`{${type.correlation}}`) };
-    keyPatterns.set(type, pattern);
-  }
-  return pattern;
-}
+/** The number of parts in this type's keys, and which one co-located objects share. */
+const keyPatternOf = memoized((type: ObjectContract) => {
+  const parts = type.key.split("/");
+  return { parts: parts.length, correlated: parts.indexOf(`{${type.correlation}}`) };
+});
+
+const parsedAccessOf = memoized(
+  (operation: OperationContract): ParsedAccess => ({
+    operation,
+    templates: (operation.scoped ? [] : operation.access).map(({ object, mode, complete }) => ({
+      template: mustParseTemplate(object),
+      mode: mode as AccessMode,
+      complete,
+    })),
+    home: operation.home === null ? undefined : mustParseTemplate(operation.home),
+  }),
+);
 
 function accessOf(contract: ContractJson, name: string): ParsedAccess | undefined {
   const operation = operationOf(contract, name);
-  if (!operation) return undefined;
-  let operations = parsed.get(contract);
-  if (!operations) {
-    operations = new Map();
-    parsed.set(contract, operations);
-  }
-  let access = operations.get(name);
-  if (!access) {
-    access = {
-      operation,
-      templates: (operation.scoped ? [] : operation.access).map(({ object, mode, complete }) => ({
-        template: mustParse(object),
-        mode: mode as AccessMode,
-        complete,
-      })),
-      home: operation.home === null ? undefined : mustParse(operation.home),
-    };
-    operations.set(name, access);
-  }
-  return access;
-}
-
-/** The bundler has validated the templates, so a parse error means a corrupt bundle. */
-function mustParse(source: string): Template {
-  const template = parseTemplate(source);
-  if (!template.ok) throw new Error(`contract: ${template.error}`);
-  return template.value;
+  return operation && parsedAccessOf(operation);
 }

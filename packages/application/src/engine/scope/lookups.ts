@@ -7,6 +7,7 @@ import type { ObjectContract } from "../../model/contract/contract-json.ts";
 import { fieldSchemas, typesOf } from "../../model/contract/http-contract.ts";
 import { fieldsOf, joinedNames, keysOf, valuesAt } from "../../model/names/paths.ts";
 import { parseTemplate, type PathStep, type Template } from "../../model/names/template.ts";
+import { memoized } from "../../model/values/memoized.ts";
 import { LimitExceeded, type ReadObject } from "../indexes/object-reader.ts";
 import type { Total } from "./policy-scope.ts";
 
@@ -24,19 +25,13 @@ export const subjectOf = (object: string | undefined, value: unknown): Subject =
 
 type Parsed = readonly (readonly [name: string, Template])[];
 
-const parsed = new WeakMap<ObjectContract, Parsed>();
-
-export function templatesOf(type: ObjectContract): Parsed {
-  let templates = parsed.get(type);
-  if (!templates) {
-    templates = Object.entries(type.lookups ?? {}).flatMap(([name, source]) => {
+export const templatesOf = memoized(
+  (type: ObjectContract): Parsed =>
+    Object.entries(type.lookups ?? {}).flatMap(([name, source]) => {
       const template = parseTemplate(source);
       return template.ok ? [[name, template.value] as const] : [];
-    });
-    parsed.set(type, templates);
-  }
-  return templates;
-}
+    }),
+);
 
 /** Where a field is in the type's key, from 1; 0 if it is not. */
 export const keyPosition = ({ key }: Pick<ObjectContract, "key">, steps: readonly PathStep[]): number =>

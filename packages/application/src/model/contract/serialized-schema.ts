@@ -32,3 +32,11 @@ export interface SerializedSchema {
   /** Parsing can change values: defaults, stripped fields, trimmed strings. */
   readonly alters: boolean;
 }
+
+/** The positions in `nodes` of the schemas and checks that a value refers to. */
+export function placesIn(value: SerializedValue | undefined): number[] {
+  if (value === null || typeof value !== "object") return [];
+  if (value[0] === "node") return [value[1]];
+  if (value[0] === "list") return value[1].flatMap(placesIn);
+  return value[0] === "fields" ? value[1].flatMap(([, field]) => placesIn(field)) : [];
+}

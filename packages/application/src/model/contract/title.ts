@@ -1,4 +1,5 @@
 /** Renders a request's human-readable title: the operation's title with input fields filled in. */
+import { ownField } from "../values/json-values.ts";
 import { type ContractJson, operationOf } from "./contract-json.ts";
 
 const VALUE_LENGTH_MAX = 64;
@@ -11,8 +12,7 @@ export function requestTitle(contract: ContractJson, operation: string, input: u
 }
 
 function valueText(input: unknown, field: string): string {
-  if (typeof input !== "object" || input === null || !Object.hasOwn(input, field)) return "?";
-  const value = (input as Readonly<Record<string, unknown>>)[field];
+  const value = ownField(input, field);
   const text = typeof value === "string" ? value : (JSON.stringify(value) ?? "?");
   return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text;
 }

@@ -1,4 +1,5 @@
 /** The `unique` entries of a type in one form, whether or not they have a name or a condition. */
+import { memoized } from "../values/memoized.ts";
 import type { ObjectContract } from "./contract-json.ts";
 import type { Condition } from "./invariant-contract.ts";
 
@@ -13,21 +14,14 @@ export interface UniqueEntry {
 
 export type UniqueDeclarations = Pick<ObjectContract, "unique" | "uniqueLabels" | "partialUnique">;
 
-const known = new WeakMap<UniqueDeclarations, readonly UniqueEntry[]>();
-
-export function uniqueEntriesOf(type: UniqueDeclarations): readonly UniqueEntry[] {
-  let entries = known.get(type);
-  if (!entries) {
-    const labels = new Map(Object.entries(type.uniqueLabels ?? {}));
-    const complete = (type.unique ?? []).map((fields): UniqueEntry => {
-      const id = fields.join("+");
-      return { name: labels.get(id) ?? id, id, fields };
-    });
-    entries = [...complete, ...(type.partialUnique ?? []).map((entry) => ({ ...entry, id: entry.name }))];
-    known.set(type, entries);
-  }
-  return entries;
-}
+export const uniqueEntriesOf = memoized((type: UniqueDeclarations): readonly UniqueEntry[] => {
+  const labels = new Map(Object.entries(type.uniqueLabels ?? {}));
+  const complete = (type.unique ?? []).map((fields): UniqueEntry => {
+    const id = fields.join("+");
+    return { name: labels.get(id) ?? id, id, fields };
+  });
+  return [...complete, ...(type.partialUnique ?? []).map((entry) => ({ ...entry, id: entry.name }))];
+});
 
 /** The fields on which it depends whether an object holds a value, and which. */
 export const fieldsOfUnique = ({ fields, where = {} }: UniqueEntry): string[] => [

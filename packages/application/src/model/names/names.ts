@@ -4,6 +4,11 @@ import { nameHash } from "../values/name-hash.ts";
 
 /** A string that is a valid key without escaping. */
 export const PLAIN_KEY = /^[A-Za-z0-9_~-][A-Za-z0-9._~-]{0,127}$/;
+/** The name of an application, object type, operation, refusal or effect. */
+export const LOWER_CASE_NAME = /^[a-z][a-z0-9-]{0,63}$/;
+/** The name of an index, a unique entry or an invariant. */
+export const CONSTRAINT_NAME = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
+
 const ESCAPED_LENGTH_MAX = 128;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 

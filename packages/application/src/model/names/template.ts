@@ -60,6 +60,13 @@ export function parseTemplate(source: string): Result<Template, string> {
   return ok({ source, type, parts });
 }
 
+/** Throws for an invalid template. The bundler parses all templates, so an invalid one never reaches a cluster. */
+export function mustParseTemplate(source: string): Template {
+  const template = parseTemplate(source);
+  if (!template.ok) throw new Error(template.error);
+  return template.value;
+}
+
 /** Parses the path between braces; undefined when it is invalid. */
 export function parseFieldPath(path: string): PathStep[] | undefined {
   if (!FIELD_PATH.test(path) && !TICKET_FIELD.test(path)) return undefined;

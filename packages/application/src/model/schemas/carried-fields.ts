@@ -5,16 +5,13 @@
 import { canonicalJson } from "@redoubt/shared";
 import type { ObjectContract } from "../contract/contract-json.ts";
 import { isReserved } from "../names/names.ts";
+import { isObject } from "../values/json-values.ts";
 import { withoutUnknownFields } from "./optional-fields.ts";
 
 export interface VersionedValue {
   readonly schemaVersion: number;
   readonly value: unknown;
 }
-
-type Fields = Readonly<Record<string, unknown>>;
-const isFields = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /**
  * What is stored when `value` replaces `before`; undefined if there is nothing to keep. The object stays in a later schema,
@@ -36,7 +33,7 @@ export function withCarriedFields(
 function merged(stored: unknown, known: unknown, next: unknown): unknown {
   if (stored === known) return next;
   if (Array.isArray(stored) && Array.isArray(known) && Array.isArray(next)) return mergedItems(stored, known, next);
-  if (!isFields(stored) || !isFields(known) || !isFields(next)) return next;
+  if (!isObject(stored) || !isObject(known) || !isObject(next)) return next;
   const own = Object.entries(next).map(([name, value]) => [
     name,
     Object.hasOwn(known, name) ? merged(stored[name], known[name], value) : value,

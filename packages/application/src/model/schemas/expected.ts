@@ -1,6 +1,7 @@
 /** Turns zod's issues into a description of what was expected, field by field, for clients and developers. */
 import type * as core from "zod/v4/core";
 import { describe, type FieldProblem } from "../names/template.ts";
+import { valueAt } from "../values/json-values.ts";
 
 const PROBLEMS_MAX = 50;
 const FIELD_NAME_LENGTH_MAX = 100;
@@ -87,12 +88,12 @@ function problemsOfIssue(issue: core.$ZodIssue, before: Path, value: unknown): F
   const nearest = issue.code === "invalid_union" ? nearestOf(issue.errors) : undefined;
   if (nearest) return nearest.flatMap((inner) => problemsOfIssue(inner, path, value));
   const found = valueAt(value, path);
-  if (!found) return [{ field, expected: "present", got: "absent" }];
+  if (found === undefined) return [{ field, expected: "present", got: "absent" }];
   if (issue.code === "invalid_union" && issue.errors.length > 0) {
     const forms = new Set(issue.errors.flatMap((errors) => errors.map(({ message }) => message)));
-    return [{ field, expected: [...forms].join(" or "), got: describe(found.value) }];
+    return [{ field, expected: [...forms].join(" or "), got: describe(found) }];
   }
-  return [{ field, expected: issue.message, got: describe(found.value) }];
+  return [{ field, expected: issue.message, got: describe(found) }];
 }
 
 /** The union member that matches best: the one whose issues are nested rather than at the top level. */
@@ -101,16 +102,6 @@ function nearestOf(forms: readonly (readonly core.$ZodIssue[])[]): readonly core
     issues.every(({ path, code }) => path.length > 0 || code === "unrecognized_keys"),
   );
   return inside.sort((left, right) => left.length - right.length)[0];
-}
-
-/** Undefined when there is no such own property. */
-function valueAt(value: unknown, path: Path): { readonly value: unknown } | undefined {
-  let current = value;
-  for (const name of path) {
-    if (typeof current !== "object" || current === null || !Object.hasOwn(current, name)) return undefined;
-    current = (current as Readonly<Record<PropertyKey, unknown>>)[name];
-  }
-  return { value: current };
 }
 
 const pointerOf = (path: Path): string =>

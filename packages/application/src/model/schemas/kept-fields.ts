@@ -1,5 +1,5 @@
 /** Which parts of a value a schema looks at, so that a parser can skip the others. In a union, every alternative counts. */
-import type { SerializedSchema, SerializedValue } from "../contract/serialized-schema.ts";
+import { placesIn, type SerializedSchema, type SerializedValue } from "../contract/serialized-schema.ts";
 import { deserializeSchema } from "./deserialize-schema.ts";
 
 export interface KeptFields {
@@ -12,12 +12,6 @@ export interface KeptFields {
 const EVERYTHING: KeptFields = { field: () => EVERYTHING, items: () => EVERYTHING };
 /** The parts of a definition that apply to the same value as the definition itself. */
 const SAME_VALUE = ["innerType", "getter", "options", "left", "right"];
-
-function placesIn(written: SerializedValue | undefined): number[] {
-  if (typeof written !== "object" || written === null) return [];
-  if (written[0] === "list") return written[1].flatMap(placesIn);
-  return written[0] === "node" ? [written[1]] : [];
-}
 
 const fieldsIn = (shape: SerializedValue | undefined) =>
   typeof shape === "object" && shape?.[0] === "fields" ? shape[1] : [];

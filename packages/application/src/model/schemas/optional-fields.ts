@@ -5,12 +5,10 @@
  */
 import { type ContractJson, type JsonSchema, objectContractOf } from "../contract/contract-json.ts";
 import { isReserved } from "../names/names.ts";
+import { isObject, type JsonObject } from "../values/json-values.ts";
+import { memoized } from "../values/memoized.ts";
 import { isSameSchema } from "./schema-inclusion.ts";
 import { mapSchemas } from "./schema-walk.ts";
-
-type Fields<Value = unknown> = Readonly<Record<string, Value>>;
-const isFields = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** In a path: every item of an array, or every value of a record. */
 const EACH = "*";
@@ -26,14 +24,14 @@ export interface DeclaredField {
 
 /** Undefined unless no other field can be stored, as with `z.strictObject` and `z.object`. */
 const closedFields = ({ properties, additionalProperties, patternProperties, allOf }: JsonSchema) =>
-  isFields(properties) && !additionalProperties && !patternProperties && !allOf
-    ? (properties as Fields<JsonSchema>)
+  isObject(properties) && !additionalProperties && !patternProperties && !allOf
+    ? (properties as Readonly<Record<string, JsonSchema>>)
     : undefined;
 
 /** The schema of all items of an array, or all values of a record. */
 function elementOf({ items, prefixItems, properties, additionalProperties }: JsonSchema): JsonSchema | undefined {
   const element = prefixItems || properties ? undefined : (items ?? additionalProperties);
-  return isFields(element) ? element : undefined;
+  return isObject(element) ? element : undefined;
 }
 
 /** Other unions are not entered, because a value does not say which member it belongs to. */
@@ -114,7 +112,7 @@ function dropOf(nullable: JsonSchema): Drop | null {
     for (const name of Object.keys(value)) {
       const drop = ofEach ?? byName.get(name);
       if (drop === null) continue;
-      const inner = (value as Fields)[name];
+      const inner = (value as JsonObject)[name];
       const kept = drop?.(inner);
       if (kept === inner) continue;
       copy ??= Array.isArray(value) ? [...value] : { ...value };
@@ -125,12 +123,10 @@ function dropOf(nullable: JsonSchema): Drop | null {
   };
 }
 
-const drops = new WeakMap<JsonSchema, Drop | null>();
+const knownDropOf = memoized(dropOf);
 
-export function withoutUnknownFields(schema: JsonSchema, value: unknown): unknown {
-  if (!drops.has(schema)) drops.set(schema, dropOf(schema));
-  return drops.get(schema)?.(value) ?? value;
-}
+export const withoutUnknownFields = (schema: JsonSchema, value: unknown): unknown =>
+  knownDropOf(schema)?.(value) ?? value;
 
 /** An object's value as application code of this contract sees it. */
 export function knownValue(contract: ContractJson, object: string, value: unknown): unknown {

@@ -4,6 +4,7 @@
  * "yes".
  */
 import type { JsonSchema } from "../contract/contract-json.ts";
+import { isObject, type JsonObject } from "../values/json-values.ts";
 import { mapSchemas } from "./schema-walk.ts";
 
 /** Why the second schema rejects some values of the first: a field path and a message. */
@@ -15,13 +16,10 @@ export interface Narrowing {
   readonly reversed: string;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-const isFields = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 const textOf = (value: unknown): string =>
   JSON.stringify(value, (_key, inner: unknown) =>
-    isFields(inner)
+    isObject(inner)
       ? Object.fromEntries(Object.entries(inner).sort(([left], [right]) => (left < right ? -1 : 1)))
       : inner,
   );
@@ -72,11 +70,11 @@ export function narrowings(inner: JsonSchema, outer: JsonSchema, path = ""): Nar
   ];
 }
 
-const plain = (schema: JsonSchema): Fields =>
+const plain = (schema: JsonSchema): JsonObject =>
   Object.fromEntries(Object.entries(schema).filter(([key]) => !ANNOTATIONS.has(key)));
 
 const alternativesOf = ({ anyOf, oneOf }: JsonSchema): readonly JsonSchema[] | undefined => {
-  const list = listOf(anyOf ?? oneOf).filter(isFields);
+  const list = listOf(anyOf ?? oneOf).filter(isObject);
   return list.length > 0 ? list : undefined;
 };
 
@@ -129,8 +127,8 @@ function boundsOf(schema: JsonSchema, key: (typeof LOWER | typeof UPPER)[number]
 
 function ofShape(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[] {
   const found: Narrowing[] = [];
-  const before = isFields(inner.properties) ? inner.properties : {};
-  const after = isFields(outer.properties) ? outer.properties : {};
+  const before = isObject(inner.properties) ? inner.properties : {};
+  const after = isObject(outer.properties) ? outer.properties : {};
   const required = listOf(inner.required);
   for (const name of listOf(outer.required))
     if (!required.includes(name))
@@ -141,7 +139,7 @@ function ofShape(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[
       });
   for (const [name, schema] of Object.entries(before)) {
     const other = Object.hasOwn(after, name) ? after[name] : outer.additionalProperties;
-    if (isFields(other)) found.push(...narrowings(schema as JsonSchema, other, `${path}/${name}`));
+    if (isObject(other)) found.push(...narrowings(schema as JsonSchema, other, `${path}/${name}`));
     else if (outer.additionalProperties === false)
       found.push({ path: `${path}/${name}`, message: "is no longer allowed", reversed: "was added" });
   }
@@ -152,9 +150,9 @@ function ofShape(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[
       message: "additional fields are no longer allowed",
       reversed: "can now have additional fields",
     });
-  if (isFields(outer.items))
+  if (isObject(outer.items))
     found.push(
-      ...(isFields(inner.items)
+      ...(isObject(inner.items)
         ? narrowings(inner.items, outer.items, `${path}/[]`)
         : [
             {
@@ -171,13 +169,13 @@ function ofShape(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[
 function ofUnnamed(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[] {
   const { additionalProperties: others = {}, properties: named = {} } = inner;
   const { additionalProperties: allowed, properties, items } = outer;
-  const found = isFields(others) && isFields(allowed) ? narrowings(others, allowed, `${path}/*`) : [];
+  const found = isObject(others) && isObject(allowed) ? narrowings(others, allowed, `${path}/*`) : [];
   // Fields that a schema ignores may be given a meaning later.
-  if (isFields(others) && Object.keys(others).length > 0 && isFields(properties))
+  if (isObject(others) && Object.keys(others).length > 0 && isObject(properties))
     for (const [name, schema] of Object.entries(properties))
-      if (!Object.hasOwn(named as Fields, name))
+      if (!Object.hasOwn(named as JsonObject, name))
         found.push(...narrowings(others, schema as JsonSchema, `${path}/${name}`));
-  if (isFields(items) && outer.prefixItems === undefined)
+  if (isObject(items) && outer.prefixItems === undefined)
     for (const [at, item] of listOf(inner.prefixItems).entries())
       found.push(...narrowings(item as JsonSchema, items, `${path}/${at}`));
   return found;
@@ -206,7 +204,7 @@ function ofPairs(key: string, inner: unknown, outer: unknown, path: string): Nar
   if (key === "propertyNames") return narrowings(inner as JsonSchema, outer as JsonSchema, `${path}/(key)`);
   if (Object.keys(inner).sort().join() !== Object.keys(outer).sort().join()) return undefined;
   return Object.entries(inner).flatMap(([name, schema]) =>
-    narrowings(schema, (outer as Fields)[name] as JsonSchema, key === "prefixItems" ? `${path}/${name}` : path),
+    narrowings(schema, (outer as JsonObject)[name] as JsonSchema, key === "prefixItems" ? `${path}/${name}` : path),
   );
 }
 
@@ -215,7 +213,7 @@ function ofPairs(key: string, inner: unknown, outer: unknown, path: string): Nar
  * Only top-level fields are dropped, because that is where versions usually add them.
  */
 export function projected(schema: JsonSchema, value: unknown): unknown {
-  if (!isFields(value) || schema.additionalProperties !== false || !isFields(schema.properties)) return value;
+  if (!isObject(value) || schema.additionalProperties !== false || !isObject(schema.properties)) return value;
   const known = schema.properties;
   return Object.fromEntries(Object.entries(value).filter(([name]) => Object.hasOwn(known, name)));
 }
@@ -236,8 +234,8 @@ function opened(schema: JsonSchema): JsonSchema {
 }
 
 function unreadable(older: JsonSchema, newer: JsonSchema): Narrowing[] {
-  const properties = isFields(older.properties) ? older.properties : undefined;
-  if (!properties || older.additionalProperties !== false || !isFields(newer.properties))
+  const properties = isObject(older.properties) ? older.properties : undefined;
+  if (!properties || older.additionalProperties !== false || !isObject(newer.properties))
     return narrowings(newer, older);
   const kept = Object.fromEntries(Object.entries(newer.properties).filter(([name]) => Object.hasOwn(properties, name)));
   const required = listOf(newer.required).filter((name) => Object.hasOwn(properties, String(name)));

@@ -5,25 +5,24 @@
  */
 import { fail, ok, type Result } from "@redoubt/shared";
 import type { JsonSchema } from "../contract/contract-json.ts";
+import { requires } from "../contract/json-schema.ts";
 import type { PathStep } from "../names/template.ts";
-
-const isSchema = (value: unknown): value is JsonSchema =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
+import { isObject } from "../values/json-values.ts";
 
 /** The schema at a path whose steps are all required or have defaults. The error is a message for the developer. */
 export function schemaAt(schema: JsonSchema, steps: readonly PathStep[]): Result<JsonSchema, string> {
   let current = schema;
   for (const step of steps) {
     const properties = current.properties;
-    const next = isSchema(properties) && Object.hasOwn(properties, step.name) ? properties[step.name] : undefined;
-    if (!isSchema(next)) return fail(`there is no field "${step.name}"`);
-    const isRequired = Array.isArray(current.required) && current.required.includes(step.name);
+    const next = isObject(properties) && Object.hasOwn(properties, step.name) ? properties[step.name] : undefined;
+    if (!isObject(next)) return fail(`there is no field "${step.name}"`);
+    const isRequired = requires(current, step.name);
     if (!isRequired && !("default" in next)) return fail(`field "${step.name}" must not be optional`);
     if (!step.each) {
       current = next;
       continue;
     }
-    if (next.type !== "array" || !isSchema(next.items)) return fail(`field "${step.name}" is not an array`);
+    if (next.type !== "array" || !isObject(next.items)) return fail(`field "${step.name}" is not an array`);
     current = next.items;
   }
   return ok(current);
@@ -37,14 +36,14 @@ export function isKeySchema(schema: JsonSchema): boolean {
 
 /** The non-null part of a nullable schema. */
 function withoutNull(schema: JsonSchema): JsonSchema {
-  const choices = Array.isArray(schema.anyOf) ? schema.anyOf.filter(isSchema) : [];
+  const choices = Array.isArray(schema.anyOf) ? schema.anyOf.filter(isObject) : [];
   const others = choices.filter(({ type }) => type !== "null");
   return others.length === 1 && others[0] ? others[0] : schema;
 }
 
 /** The schema of an array's items; undefined for anything else. */
 export const itemsOf = ({ type, items }: JsonSchema): JsonSchema | undefined =>
-  type === "array" && isSchema(items) ? items : undefined;
+  type === "array" && isObject(items) ? items : undefined;
 
 /** Like {@link schemaAt}, but fields may be optional or nullable. */
 export function fieldAt(
@@ -55,8 +54,8 @@ export function fieldAt(
   let isOptional = false;
   for (const { name, each } of steps) {
     const { properties, required } = withoutNull(current);
-    const field = isSchema(properties) && Object.hasOwn(properties, name) ? properties[name] : undefined;
-    if (!isSchema(field)) return fail(`there is no field "${name}"`);
+    const field = isObject(properties) && Object.hasOwn(properties, name) ? properties[name] : undefined;
+    if (!isObject(field)) return fail(`there is no field "${name}"`);
     const isRequired = Array.isArray(required) && required.includes(name) && withoutNull(current) === current;
     isOptional ||= !isRequired && !("default" in field);
     const next = each ? itemsOf(withoutNull(field)) : field;
@@ -74,7 +73,7 @@ export function typeNameOf(schema: JsonSchema): string | undefined {
 }
 
 export function isScalarSchema(schema: JsonSchema): boolean {
-  if (Array.isArray(schema.anyOf)) return schema.anyOf.every((choice) => isSchema(choice) && isScalarSchema(choice));
+  if (Array.isArray(schema.anyOf)) return schema.anyOf.every((choice) => isObject(choice) && isScalarSchema(choice));
   const types: unknown[] = Array.isArray(schema.type) ? schema.type : [typeNameOf(schema)];
   return Array.isArray(schema.enum) || types.every((type) => SCALAR_TYPES.has(type));
 }

@@ -1,17 +1,15 @@
 /** Walks the subschemas of a JSON Schema by keyword, so that a developer's field named like a keyword is left alone. */
 import type { JsonSchema } from "../contract/contract-json.ts";
+import { isObject } from "../values/json-values.ts";
 
 const ONE = ["items", "additionalProperties", "propertyNames", "not", "contains"] as const;
 const LISTS = ["anyOf", "oneOf", "allOf", "prefixItems"] as const;
 const BY_NAME = ["properties", "patternProperties", "$defs"] as const;
 
-const isSchema = (value: unknown): value is JsonSchema =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
 /** Applies `change` to each direct subschema. */
 export function mapSchemas(schema: JsonSchema, change: (inner: JsonSchema) => JsonSchema): JsonSchema {
   const result: Record<string, unknown> = { ...schema };
-  const changed = (value: unknown): unknown => (isSchema(value) ? change(value) : value);
+  const changed = (value: unknown): unknown => (isObject(value) ? change(value) : value);
   for (const keyword of ONE) if (keyword in schema) result[keyword] = changed(schema[keyword]);
   for (const keyword of LISTS) {
     const list = schema[keyword];
@@ -19,7 +17,7 @@ export function mapSchemas(schema: JsonSchema, change: (inner: JsonSchema) => Js
   }
   for (const keyword of BY_NAME) {
     const named = schema[keyword];
-    if (isSchema(named))
+    if (isObject(named))
       result[keyword] = Object.fromEntries(Object.entries(named).map(([name, inner]) => [name, changed(inner)]));
   }
   return result;
@@ -40,10 +38,10 @@ export function definitionName({ $ref }: JsonSchema): string | undefined {
  * ids are kept as `id`.
  */
 export function withoutReferences(schema: JsonSchema): JsonSchema {
-  const definitions = isSchema(schema.$defs) ? schema.$defs : {};
+  const definitions = isObject(schema.$defs) ? schema.$defs : {};
   const definitionOf = (name: string): JsonSchema | undefined => {
     const found = Object.hasOwn(definitions, name) ? definitions[name] : undefined;
-    if (!isSchema(found)) return undefined;
+    if (!isObject(found)) return undefined;
     return COUNTED.test(name) ? found : { id: name, ...found };
   };
   const isRecursive = (name: string): boolean => {

@@ -1,7 +1,7 @@
 /** Compares and walks untrusted JSON values. Only own properties count, so `__proto__` is an ordinary key. */
-type JsonObject = Readonly<Record<string, unknown>>;
+export type JsonObject = Readonly<Record<string, unknown>>;
 
-const isObject = (value: unknown): value is JsonObject =>
+export const isObject = (value: unknown): value is JsonObject =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Deep equality of two JSON values; the order of keys does not count. */
@@ -28,6 +28,10 @@ export function changedFields(before: unknown, after: unknown): string[] | undef
 
 export const ownField = (value: unknown, name: string): unknown =>
   typeof value === "object" && value !== null && Object.hasOwn(value, name) ? (value as JsonObject)[name] : undefined;
+
+/** The value at a path of fields and positions; undefined if there is none. */
+export const valueAt = (value: unknown, path: readonly PropertyKey[]): unknown =>
+  path.reduce((outer: unknown, step) => ownField(outer, String(step)), value);
 
 /** Collects every string and number of a JSON value into `values` and every key into `keys`. */
 export function collectText(value: unknown, values: string[], keys: string[]): void {

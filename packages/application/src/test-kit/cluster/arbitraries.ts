@@ -5,6 +5,7 @@
  */
 import fc from "fast-check";
 import type { JsonSchema } from "../../model/contract/contract-json.ts";
+import { isObject } from "../../model/values/json-values.ts";
 
 type Schema = JsonSchema;
 
@@ -32,9 +33,7 @@ interface Place {
   readonly words: readonly string[];
 }
 
-const isSchema = (value: unknown): value is Schema =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-const schemasOf = (value: unknown): readonly Schema[] => (Array.isArray(value) ? value.filter(isSchema) : []);
+const schemasOf = (value: unknown): readonly Schema[] => (Array.isArray(value) ? value.filter(isObject) : []);
 
 function build(schema: Schema, place: Place): fc.Arbitrary<unknown> {
   if (place.depth > DEPTH_MAX) return fc.constant(null);
@@ -87,9 +86,9 @@ function resolve(reference: string, root: Schema): Schema {
   let found: unknown = root;
   for (const step of reference.replace(/^#\/?/, "").split("/").filter(Boolean)) {
     const name = step.replaceAll("~1", "/").replaceAll("~0", "~");
-    found = isSchema(found) && Object.hasOwn(found, name) ? found[name] : undefined;
+    found = isObject(found) && Object.hasOwn(found, name) ? found[name] : undefined;
   }
-  if (!isSchema(found)) throw new Error(`the JSON Schema refers to ${reference}, which does not exist`);
+  if (!isObject(found)) throw new Error(`the JSON Schema refers to ${reference}, which does not exist`);
   return found;
 }
 
@@ -171,20 +170,20 @@ function lists(schema: Schema, place: Place): fc.Arbitrary<unknown> {
   if (first.length > 0) return fc.tuple(...first.map((item) => build(item, place)));
   const minLength = numberOf(schema.minItems) ?? 0;
   const maxLength = Math.max(minLength, Math.min(numberOf(schema.maxItems) ?? ITEMS_MAX, ITEMS_MAX));
-  const item = build(isSchema(schema.items) ? schema.items : {}, place);
+  const item = build(isObject(schema.items) ? schema.items : {}, place);
   return schema.uniqueItems === true
     ? fc.uniqueArray(item, { minLength, maxLength, selector: (value) => JSON.stringify(value) })
     : fc.array(item, { minLength, maxLength });
 }
 
 function objects(schema: Schema, place: Place): fc.Arbitrary<unknown> {
-  const properties = isSchema(schema.properties) ? schema.properties : {};
+  const properties = isObject(schema.properties) ? schema.properties : {};
   const required = Array.isArray(schema.required) ? (schema.required as string[]) : [];
   const fields: Record<string, fc.Arbitrary<unknown>> = {};
-  for (const [name, field] of Object.entries(properties)) fields[name] = build(isSchema(field) ? field : {}, place);
+  for (const [name, field] of Object.entries(properties)) fields[name] = build(isObject(field) ? field : {}, place);
   const known = fc.record(fields, { requiredKeys: required.filter((name) => Object.hasOwn(fields, name)) });
   const plain = known.map((value) => ({ ...value }));
-  if (!isSchema(schema.additionalProperties) || Object.keys(properties).length > 0) return plain;
+  if (!isObject(schema.additionalProperties) || Object.keys(properties).length > 0) return plain;
   // Hostile keys belong in attacks on the code, not in honest requests.
   const invented = stringsMatching(/^[a-z]{1,8}$/);
   const keys = place.words.length > 0 ? fc.oneof(invented, fc.constantFrom(...place.words)) : invented;

@@ -31,16 +31,6 @@ export const numbersOf = (value: unknown): { readonly path: Path; readonly value
 export const textsOf = (value: unknown): { readonly path: Path; readonly value: string }[] =>
   leavesOf(value).flatMap(({ path, value: leaf }) => (typeof leaf === "string" ? [{ path, value: leaf }] : []));
 
-/** The value at a path, undefined when there is none. */
-export function at(value: unknown, path: Path): unknown {
-  let found = value;
-  for (const step of path) {
-    if (typeof found !== "object" || found === null || !Object.hasOwn(found, step)) return undefined;
-    found = (found as Record<string | number, unknown>)[step];
-  }
-  return found;
-}
-
 /** A copy with another value at the path; `undefined` removes the field or item. */
 export function withLeaf(value: unknown, path: Path, leaf: unknown): unknown {
   const [step, ...rest] = path;

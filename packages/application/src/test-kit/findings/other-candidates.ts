@@ -10,8 +10,7 @@ import { viewOf } from "../../engine/records/acceptance-view.ts";
 import type { AcceptanceRecord } from "../../engine/records/record.ts";
 import type { ContractJson, JsonSchema, OperationContract } from "../../model/contract/contract-json.ts";
 import { evaluateTemplate, parseTemplate } from "../../model/names/template.ts";
-import { collectText } from "../../model/values/json-values.ts";
-import { at } from "../cluster/leaves.ts";
+import { collectText, valueAt } from "../../model/values/json-values.ts";
 import type { Candidate } from "./candidates.ts";
 import { inputTerms, objectTerms, type Term } from "./terms.ts";
 
@@ -26,7 +25,7 @@ const safely = (check: () => boolean): boolean => {
 /** The name of a reply's refusal, from its problem type. */
 export function refusalNameOf(operation: OperationContract, { reply }: AcceptanceRecord): string | undefined {
   if (reply.status === 200) return undefined;
-  const type = at(reply.body, ["type"]);
+  const type = valueAt(reply.body, ["type"]);
   return Object.keys(operation.refusals).find((name) => typeof type === "string" && type.endsWith(`:${name}`));
 }
 
@@ -200,8 +199,8 @@ function narrowTexts(operation: OperationContract, successes: readonly Acceptanc
   const properties = (operation.output.properties ?? {}) as Readonly<Record<string, JsonSchema>>;
   return Object.entries(properties).flatMap(([name, schema]) => {
     if (schema.type !== "string" || schema.enum !== undefined || schema.const !== undefined) return [];
-    const values = [...new Set(successes.map(({ reply }) => at(reply.body, [name])))];
-    if (!successes.every((record) => isKeyword(at(record.reply.body, [name]), record))) return [];
+    const values = [...new Set(successes.map(({ reply }) => valueAt(reply.body, [name])))];
+    if (!successes.every((record) => isKeyword(valueAt(record.reply.body, [name]), record))) return [];
     if (values.length < 2 || values.length > TEXT_CHOICES_MAX || successes.length < 4 * values.length) return [];
     return [
       {
@@ -209,7 +208,7 @@ function narrowTexts(operation: OperationContract, successes: readonly Acceptanc
         text: `output.${name}: z.enum(${JSON.stringify(values)})`,
         rank: 3,
         holds: (record: AcceptanceRecord) =>
-          record.reply.status !== 200 || values.includes(at(record.reply.body, [name])),
+          record.reply.status !== 200 || values.includes(valueAt(record.reply.body, [name])),
       },
     ];
   });
@@ -230,7 +229,7 @@ export function labelCandidates(
       if (object.startsWith(`${type.type}/`))
         for (const [name, schema] of Object.entries(properties))
           if (schema.type === "string" && !labelled.has(name))
-            texts.set(name, [...(texts.get(name) ?? []), normalise(String(at(value, [name]) ?? ""))]);
+            texts.set(name, [...(texts.get(name) ?? []), normalise(String(valueAt(value, [name]) ?? ""))]);
     return [...texts].map(([field, secrets]): Candidate => {
       const watched = secrets.filter((text) => text.length >= 8).slice(0, 200);
       return {

@@ -6,8 +6,8 @@
 import type { AcceptanceView } from "../../authoring/views.ts";
 import type { ContractJson, JsonSchema, OperationContract } from "../../model/contract/contract-json.ts";
 import { evaluateTemplate, parseTemplate } from "../../model/names/template.ts";
-import { jsonEqual } from "../../model/values/json-values.ts";
-import { at, type Path } from "../cluster/leaves.ts";
+import { jsonEqual, valueAt } from "../../model/values/json-values.ts";
+import type { Path } from "../cluster/leaves.ts";
 
 export interface Term {
   readonly text: string;
@@ -40,7 +40,7 @@ export function inputTerms(schema: JsonSchema, root: "input" | "reply"): Term[] 
   return fieldsOf(schema, []).map(({ path, kind }) => ({
     kind,
     text: root === "input" ? `input.${path.join(".")}` : `reply.body.${path.join(".")}`,
-    of: (view) => at(root === "input" ? view.input : view.reply.body, path),
+    of: (view) => valueAt(root === "input" ? view.input : view.reply.body, path),
   }));
 }
 
@@ -72,7 +72,7 @@ export function objectTerms(contract: ContractJson, operation: OperationContract
       const side = (word: "before" | "after"): Term => ({
         kind,
         text: `${word}.get(\`${name}\`)?.${path.join(".")}`,
-        of: (view) => at(view[word].get(nameOf(view)), path),
+        of: (view) => valueAt(view[word].get(nameOf(view)), path),
       });
       return { before: side("before"), after: side("after"), kind, template: source, isWritten: mode !== "read" };
     });
@@ -195,7 +195,7 @@ function rowCounts(operation: OperationContract): Comparison[] {
   return listNames(operation.output).flatMap((row) =>
     listNames(operation.input).map((given) =>
       comparison(4, `reply.body.${row}.length === input.${given}.length`, (view) => {
-        const [rows, all] = [at(view.reply.body, [row]), at(view.input, [given])];
+        const [rows, all] = [valueAt(view.reply.body, [row]), valueAt(view.input, [given])];
         return Array.isArray(rows) && Array.isArray(all) && rows.length === all.length;
       }),
     ),

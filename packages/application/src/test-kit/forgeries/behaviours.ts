@@ -9,10 +9,10 @@ import { refusalProblem } from "../../engine/constraints/refusal-problem.ts";
 import type { AcceptanceRecord } from "../../engine/records/record.ts";
 import type { Scope } from "../../engine/scope/scope.ts";
 import type { ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
-import { jsonEqual } from "../../model/values/json-values.ts";
+import { jsonEqual, valueAt } from "../../model/values/json-values.ts";
 import type { World } from "../cases/jobs.ts";
 import type { Forgery, HonestCase } from "../cases/types.ts";
-import { at, leavesOf, listsOf, named, numbersOf, withLeaf } from "../cluster/leaves.ts";
+import { leavesOf, listsOf, named, numbersOf, withLeaf } from "../cluster/leaves.ts";
 import { forgedEffects, forgedIndexes, forgedLists, forgedRows, unwantedWrites } from "./data-forgeries.ts";
 import { leakForgeries } from "./leaks.ts";
 import { consistentLie, typeOf, withReply, withWrites, wrongReply, wrongState } from "./value-forgeries.ts";
@@ -90,8 +90,8 @@ const otherRequest = ({ record }: HonestCase, { otherWork, scope }: ForgeryConte
     const taken: AcceptanceRecord = { ...record, reads, writes, reply: other.reply };
     let body = other.reply.body;
     for (const leaf of leavesOf(input)) {
-      const own = at(record.input, leaf.path);
-      if (at(body, leaf.path) === leaf.value && own !== undefined) body = withLeaf(body, leaf.path, own);
+      const own = valueAt(record.input, leaf.path);
+      if (valueAt(body, leaf.path) === leaf.value && own !== undefined) body = withLeaf(body, leaf.path, own);
     }
     return [
       { record: taken, what },

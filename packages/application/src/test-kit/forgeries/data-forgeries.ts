@@ -7,10 +7,10 @@ import { MAY } from "../../engine/scope/scope.ts";
 import { OUTBOX_TYPE, PAYLOAD_TYPE } from "../../model/contract/outbox.ts";
 import { isIndexObject, isReserved, typeOfObject } from "../../model/names/names.ts";
 import { factsOfTicket } from "../../model/names/request-facts.ts";
-import { jsonEqual } from "../../model/values/json-values.ts";
+import { jsonEqual, valueAt } from "../../model/values/json-values.ts";
 import type { Forgery, HonestCase } from "../cases/types.ts";
 import { arbitraryOf } from "../cluster/arbitraries.ts";
-import { at, leavesOf, listsOf, named, withLeaf } from "../cluster/leaves.ts";
+import { leavesOf, listsOf, named, withLeaf } from "../cluster/leaves.ts";
 import type { ForgeryContext } from "./behaviours.ts";
 import { validObjects, validVariants } from "./valid-values.ts";
 
@@ -30,7 +30,7 @@ export function forgedRows({ record }: HonestCase, { otherWork }: ForgeryContext
   if (status !== 200) return [];
   return listsOf(body).flatMap(({ path, items }) => {
     const foreign = otherWork
-      .flatMap(({ record: other }) => at(other.reply.body, path) ?? [])
+      .flatMap(({ record: other }) => valueAt(other.reply.body, path) ?? [])
       .find((row) => !items.some((item) => jsonEqual(item, row)));
     const added: Variant[] =
       foreign === undefined

@@ -6,10 +6,11 @@ import { isSchedulerOnly } from "../../compiler/definition/compile-providers.ts"
 import type { AcceptanceRecord } from "../../engine/records/record.ts";
 import type { OperationContract } from "../../model/contract/contract-json.ts";
 import { isReserved, userOf } from "../../model/names/names.ts";
+import { valueAt } from "../../model/values/json-values.ts";
 import { ANONYMOUS } from "../cases/cases.ts";
 import { type ExecutionJob, objectsIn, recordOf } from "../cases/jobs.ts";
 import type { HonestCase, OtherCaller } from "../cases/types.ts";
-import { at, leavesOf, type Path, pathText, withLeaf } from "../cluster/leaves.ts";
+import { leavesOf, type Path, pathText, withLeaf } from "../cluster/leaves.ts";
 import type { Attack } from "../findings/tallies.ts";
 
 const UNKNOWN_USER = "user:unknown-user-of-the-attack";
@@ -61,11 +62,11 @@ export async function repeatAsOthers(attack: Attack): Promise<OtherCaller[]> {
 
 /** Gives a request as other callers would send it. The index varies the choice of users. */
 export function repeaterOf(attack: Attack): (honest: HonestCase, index: number) => Repeat[] {
-  const own = ownValuesOf(attack.cases.filter(({ record }) => record.reply.status === 200));
+  const own = ownFieldsOf(attack.cases.filter(({ record }) => record.reply.status === 200));
   return (honest, index) => repeatsOf(attack, honest, own, index);
 }
 
-function ownValuesOf(successes: readonly HonestCase[]): OwnValues {
+function ownFieldsOf(successes: readonly HonestCase[]): OwnValues {
   const own = new Map<string, Map<string, Set<unknown>>>();
   for (const { job } of successes.filter((each) => userOf(each.job.principal) !== undefined)) {
     const fields = own.get(job.principal) ?? new Map<string, Set<unknown>>();
@@ -102,7 +103,7 @@ function repeatsOf({ contract, world }: Attack, honest: HonestCase, own: OwnValu
         .filter(({ path }) => selectsObjects(operation, path))
         .flatMap(({ path }) => {
           const values = [...(own.get(principal)?.get(pathText(path)) ?? [])];
-          if (values.includes(at(job.input, path))) return [];
+          if (values.includes(valueAt(job.input, path))) return [];
           return preferring(values, (value) => keys.has(String(value)))
             .slice(0, VALUES_MAX)
             .map((value) =>

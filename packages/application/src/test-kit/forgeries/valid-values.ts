@@ -6,9 +6,9 @@ import fc from "fast-check";
 import { type ContractJson, type JsonSchema, objectContractOf } from "../../model/contract/contract-json.ts";
 import { readersOf, valueProblem } from "../../model/schemas/contract-readers.ts";
 import { definitionName, mapSchemas } from "../../model/schemas/schema-walk.ts";
-import { jsonEqual } from "../../model/values/json-values.ts";
+import { isObject, jsonEqual, valueAt } from "../../model/values/json-values.ts";
 import { arbitraryOf } from "../cluster/arbitraries.ts";
-import { at, named, type Path, withLeaf } from "../cluster/leaves.ts";
+import { named, type Path, withLeaf } from "../cluster/leaves.ts";
 
 export interface ValidVariant {
   /** The whole value. */
@@ -30,9 +30,7 @@ const UNLISTED_MAX = 3;
 /** Items of a list, and entries of a record, that are changed. */
 const ITEMS_MAX = 2;
 
-const isFields = (value: unknown): value is JsonSchema =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-const schemasOf = (value: unknown): JsonSchema[] => (Array.isArray(value) ? value.filter(isFields) : []);
+const schemasOf = (value: unknown): JsonSchema[] => (Array.isArray(value) ? value.filter(isObject) : []);
 
 /** @param name what the report calls the value */
 export function validVariants(
@@ -45,7 +43,7 @@ export function validVariants(
   return candidatesOf(schema, value, [], schema).flatMap(({ path, part, isListed }) => {
     const earlier = tried.get(path.join()) ?? [];
     if (!isListed && earlier.length >= UNLISTED_MAX) return [];
-    if ([at(value, path), ...earlier].some((other) => other !== undefined && jsonEqual(other, part))) return [];
+    if ([valueAt(value, path), ...earlier].some((other) => other !== undefined && jsonEqual(other, part))) return [];
     const changed = withLeaf(value, path, part);
     if (!isValid(changed)) return [];
     tried.set(path.join(), [...earlier, part]);
@@ -70,9 +68,9 @@ export function validReplies(contract: ContractJson, operation: string, body: un
 
 /** Not all of them are valid. `value` is undefined for a field or an item that is absent. */
 function candidatesOf(schema: JsonSchema, value: unknown, path: Path, root: JsonSchema): Candidate[] {
-  const definition = isFields(root.$defs) ? root.$defs[definitionName(schema) ?? ""] : undefined;
+  const definition = isObject(root.$defs) ? root.$defs[definitionName(schema) ?? ""] : undefined;
   const target = schema.$ref === "#" ? root : definition;
-  if (isFields(target)) return value === undefined ? [] : candidatesOf(target, value, path, root);
+  if (isObject(target)) return value === undefined ? [] : candidatesOf(target, value, path, root);
   const listed = "const" in schema ? [schema.const] : schema.enum;
   if (Array.isArray(listed)) return listed.map((part: unknown) => ({ path, part, isListed: true }));
   const samples = (of: JsonSchema): Candidate[] => samplesOf(of, root).map((part) => ({ path, part }));
@@ -84,7 +82,7 @@ function candidatesOf(schema: JsonSchema, value: unknown, path: Path, root: Json
     ];
   const parts = partsOf(schema, value);
   if (parts.length > 0)
-    return parts.flatMap(([step, inner]) => candidatesOf(inner, at(value, [step]), [...path, step], root));
+    return parts.flatMap(([step, inner]) => candidatesOf(inner, valueAt(value, [step]), [...path, step], root));
   return [...neighboursOf(schema, value).map((part) => ({ path, part })), ...samples(schema)];
 }
 
@@ -93,15 +91,15 @@ function partsOf(schema: JsonSchema, value: unknown): (readonly [string | number
   const { properties, additionalProperties: others, items } = schema;
   if (Array.isArray(value)) {
     const first = schemasOf(schema.prefixItems);
-    if (first.length > 0 || !isFields(items)) return [...first.entries()];
+    if (first.length > 0 || !isObject(items)) return [...first.entries()];
     return [...[...value.keys()].slice(0, ITEMS_MAX), value.length].map((index) => [index, items]);
   }
-  if (!isFields(value)) return [];
-  const fields = Object.entries(isFields(properties) ? properties : {}) as [string, JsonSchema][];
-  if (!isFields(others)) return fields;
+  if (!isObject(value)) return [];
+  const fields = Object.entries(isObject(properties) ? properties : {}) as [string, JsonSchema][];
+  if (!isObject(others)) return fields;
   const keys = Object.keys(value).filter((key) => !fields.some(([name]) => name === key));
   const invented =
-    isFields(schema.propertyNames) && Array.isArray(schema.propertyNames.enum) ? schema.propertyNames.enum : ["forged"];
+    isObject(schema.propertyNames) && Array.isArray(schema.propertyNames.enum) ? schema.propertyNames.enum : ["forged"];
   return [...fields, ...[...keys.slice(0, ITEMS_MAX), ...invented].map((key) => [String(key), others] as const)];
 }
 

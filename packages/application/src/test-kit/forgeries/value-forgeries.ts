@@ -1,8 +1,9 @@
 /** Forgeries of single values in a reply, in the objects written, or in both. */
 import type { AcceptanceRecord, RecordedWrite } from "../../engine/records/record.ts";
 import { isReserved } from "../../model/names/names.ts";
+import { valueAt } from "../../model/values/json-values.ts";
 import type { Forgery, HonestCase } from "../cases/types.ts";
-import { at, leavesOf, named, numbersOf, pathText, textsOf, withLeaf } from "../cluster/leaves.ts";
+import { leavesOf, named, numbersOf, pathText, textsOf, withLeaf } from "../cluster/leaves.ts";
 import type { ForgeryContext } from "./behaviours.ts";
 import { validObjects, validReplies } from "./valid-values.ts";
 
@@ -134,7 +135,7 @@ function exchanges(record: AcceptanceRecord): Forgery[] {
   if (!first || !second) return [];
   const swapped = withAfter(withAfter(record, first.object, second.after), second.object, first.after);
   const moved = numbersOf(first.after).flatMap(({ path, value }) => {
-    const other = at(second.after, path);
+    const other = valueAt(second.after, path);
     if (typeof other !== "number") return [];
     return [1, -1, value].map((amount) => ({
       record: withAfter(
@@ -161,7 +162,7 @@ function adapted(honest: AcceptanceRecord, forged: AcceptanceRecord): unknown {
   for (const write of forged.writes) {
     const original = honest.writes.find(({ object }) => object === write.object);
     for (const { path, value } of leavesOf(original?.after)) {
-      const other = at(write.after, path);
+      const other = valueAt(write.after, path);
       if (other === value || other === undefined) continue;
       for (const leaf of leavesOf(honest.reply.body)) {
         const isNamed = leaf.path.at(-1) === path.at(-1) || leaf.path.length === 1;

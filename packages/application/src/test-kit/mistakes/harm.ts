@@ -5,12 +5,12 @@
 import type { AcceptanceRecord, RecordedWrite } from "../../engine/records/record.ts";
 import type { OperationContract } from "../../model/contract/contract-json.ts";
 import { isReserved, keyOfObject, typeOfObject } from "../../model/names/names.ts";
-import { changedFields, jsonEqual } from "../../model/values/json-values.ts";
+import { changedFields, jsonEqual, valueAt } from "../../model/values/json-values.ts";
 import { Forger, withoutIndexes } from "../cases/forger.ts";
 import { valueIn } from "../cases/jobs.ts";
 import { harmOf, stateOf } from "../cases/judging.ts";
 import type { PassedMistake } from "../cases/types.ts";
-import { at, pathText, textsOf } from "../cluster/leaves.ts";
+import { pathText, textsOf } from "../cluster/leaves.ts";
 import { resultFields } from "../findings/remedies.ts";
 import type { Attack } from "../findings/tallies.ts";
 import { idsOf, isPerson, succeeds, type Trial } from "./trials.ts";
@@ -141,11 +141,11 @@ export class HarmFinder {
       for (const { path, value } of textsOf(after).filter(({ path }) =>
         path.every((step) => typeof step === "string"),
       )) {
-        const [named, due] = [this.#callers.get(value), this.#callers.get(at(right, path))];
+        const [named, due] = [this.#callers.get(value), this.#callers.get(valueAt(right, path))];
         if (named === undefined || due === undefined || named === due) continue;
         const fields = [isReserved(object) ? "effects" : `${typeOfObject(object)}.${pathText(path)}`];
         if (due === job.principal) return { harm: "impersonation", fields, owner: named };
-        if (named === job.principal && at(before, path) === at(right, path))
+        if (named === job.principal && valueAt(before, path) === valueAt(right, path))
           return { harm: "change", fields, owner: due };
       }
     }
