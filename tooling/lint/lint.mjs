@@ -22,6 +22,7 @@ import { rule as modules } from "./rules/modules.mjs";
 import { rule as purity } from "./rules/purity.mjs";
 import { rule as spreads } from "./rules/spreads.mjs";
 import { rule as tests } from "./rules/tests.mjs";
+import { rule as wiring } from "./rules/wiring.mjs";
 import { rule as words } from "./rules/words.mjs";
 
 /** @typedef {import("./project.mjs").Problem} Problem */
@@ -42,6 +43,7 @@ export const rules = [
   purity,
   spreads,
   tests,
+  wiring,
   words,
 ];
 

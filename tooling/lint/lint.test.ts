@@ -118,6 +118,11 @@ const expectedMessages: Record<string, Record<string, string>> = {
     "sleep-in-a-page": "must not sleep",
     todo: "must not be skipped or focused",
   },
+  wiring: {
+    section: "Rules is handed ...all",
+    "shared-object": "Rules is handed common",
+    "whole-manager": "Rules is handed this",
+  },
   words: {
     "expected-error": "is for tests only",
     "machine-path": "is a machine-specific path",

@@ -10,19 +10,17 @@ import { Alerts } from "./alerts/delivery/alerts.ts";
 import { DirectAlerts } from "./alerts/delivery/direct-alerts.ts";
 import { SUBSCRIBERS_SETTING, Subscribers } from "./alerts/delivery/subscribers/subscribers.ts";
 import type { Candidate } from "./replication/failover/term.ts";
-import type { BaseParts } from "./links/base-parts.ts";
 import { findingOf, refusalFinding } from "./overview/resources/databases.ts";
-import { type ConsoleAddress, consoleAddressOf } from "./alerts/senders/console-address.ts";
+import { consoleAddressOf } from "./alerts/senders/console-address.ts";
 import type { Role } from "./api/actor.ts";
-import { Pseudonyms } from "./api/pseudonyms.ts";
 import type { DatabaseGuard } from "./storage/database-guard.ts";
 import { secretOf } from "./storage/secret-settings.ts";
-import type { Incidents } from "./incidents/records/incidents.ts";
-import type { NodeRecords } from "./cluster/nodes/node-records.ts";
+import type { Base } from "./base-wiring.ts";
+import type { Replication } from "./replication-wiring.ts";
 
 const POLL_MS = 1_000;
 
-const hasMailbox = ({ development, demo }: Parts["cluster"]): boolean => development || demo === true;
+const hasMailbox = ({ development, demo }: Base["cluster"]): boolean => development || demo === true;
 
 /** Their times are strings, which no sender reads. */
 const recordedSubscriptions = (data: string) =>
@@ -49,51 +47,54 @@ export async function subscriberAccounts(people: Pick<People, "list">, tokens: P
   return [...accounts, ...ofTokens];
 }
 
-/** Their key follows from the alerts' key, which all managers and backups have, and which a rotation replaces. */
-export const pseudonymsOf = ({ server }: BaseParts<"server">): Pseudonyms =>
-  new Pseudonyms(secretOf(join(server.layout.secrets, "webhook-key")));
-
-interface Parts extends BaseParts<"server" | "cluster" | "database" | "membership" | "registry" | "feed"> {
-  readonly incidents: Incidents;
-  readonly nodes: NodeRecords;
-  readonly pseudonyms: Pseudonyms;
-  readonly consoleAddress: ConsoleAddress;
-  readonly lostWithout: (nodes: readonly string[]) => string | null;
-}
-
-export function alertsOf(manager: Parts): Alerts {
-  const { cluster, database, membership, registry, feed, incidents } = manager;
-  const { layout, log } = manager.server;
-  const common = { cluster, database, membership, registry, feed, incidents, log };
+export function alertsOf(base: Base, { lostWithout }: Replication): Alerts {
+  const { server, cluster, database, feed, incidents, nodes, membership, pseudonyms, consoleAddress } = base;
+  const { layout, log } = server;
   return new Alerts({
-    ...common,
+    database,
+    feed,
+    incidents,
+    membership,
+    log,
     webhookKey: secretOf(join(layout.secrets, "webhook-key")),
-    recorded: () => recordedSubscriptions(manager.server.environment.data),
-    recordedSubscribers: recordedSubscribers(manager.server.environment.data),
-    pseudonyms: manager.pseudonyms,
+    recorded: () => recordedSubscriptions(server.environment.data),
+    recordedSubscribers: recordedSubscribers(server.environment.data),
+    pseudonyms,
     clusterName: cluster.name,
     hasMailbox: hasMailbox(cluster),
-    console: manager.consoleAddress,
+    console: consoleAddress,
     secretsFolder: layout.secrets,
     get nodes() {
-      return manager.nodes.all.map(({ name }) => name);
+      return nodes.all.map(({ name }) => name);
     },
-    lostWithout: manager.lostWithout,
+    lostWithout,
   });
 }
 
-type CandidateParts = BaseParts<"server" | "cluster" | "database">;
+type CandidateParts = Pick<Base, "server" | "cluster" | "database">;
 
 function directAlertsOf(parts: CandidateParts): { readonly direct: DirectAlerts; readonly senders: AlertSenders } {
   const { database, server, cluster } = parts;
   const { layout, log, environment } = server;
-  const common = { database, log, clusterName: cluster.name, hasMailbox: hasMailbox(cluster) };
-  const secrets = { secretsFolder: layout.secrets, webhookKey: secretOf(join(layout.secrets, "webhook-key")) };
-  const senders = new AlertSenders({ ...common, ...secrets, console: consoleAddressOf(parts) }, async () => undefined);
+  const clusterName = cluster.name;
+  const senders = new AlertSenders(
+    {
+      database,
+      clusterName,
+      hasMailbox: hasMailbox(cluster),
+      secretsFolder: layout.secrets,
+      webhookKey: secretOf(join(layout.secrets, "webhook-key")),
+      console: consoleAddressOf({ cluster, server, database }),
+    },
+    async () => undefined,
+  );
   senders.xmpp.open();
   const recorded = () => recordedSubscriptions(environment.data);
   const subscribers = new Subscribers(database, recordedSubscribers(environment.data));
-  return { direct: new DirectAlerts({ ...common, senders, subscribers, recorded, isSilenced: () => false }), senders };
+  return {
+    direct: new DirectAlerts({ database, log, clusterName, senders, subscribers, recorded, isSilenced: () => false }),
+    senders,
+  };
 }
 
 /**

@@ -76,7 +76,7 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
         manager?.links.onControl?.(from, message);
       },
       onPeerConnected: (name, component) => manager?.links.onPeerConnected?.(name, component),
-      onOtherRevision: (name) => manager?.registry.noteOtherRevision(name),
+      onOtherRevision: (name) => manager?.base.registry.noteOtherRevision(name),
     });
   const lock = openLeaderLock(server, cluster);
   const hasLock = await lock.tryTake();
@@ -90,7 +90,7 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
     const storage = await awaitLease({ server, cluster, lock, database }, { hasLock, url: externalUrl, reach, guards });
     const authority = await currentAuthority();
     manager = new Manager(server, readClusterFile(environment.data) ?? cluster, authority, storage);
-    const { nodes } = manager;
+    const { nodes } = manager.base;
     const isRemoved = !nodes.get(environment.node) && nodes.removed.some(({ name }) => name === environment.node);
     if (isRemoved || nodes.isLockedOut(environment.node)) {
       // A host that was replaced can come back and win the lease before its agent learns of the removal.
@@ -99,7 +99,7 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
       process.exit(1);
     }
     await manager.open(true, async () => undefined);
-    watchDatabases(manager, true);
+    watchDatabases(manager.base, true);
     return serveAdministration(manager, authority);
   }
   const startDatabase = (): boolean => {
@@ -119,7 +119,7 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
   publishEndpoint(server, cluster);
   manager = new Manager(server, cluster, authority, { database, guards });
   await manager.open(isFirst, hasLock ? openLinks : async () => undefined);
-  watchDatabases(manager, false);
+  watchDatabases(manager.base, false);
   server.log.info("accepting links from servers");
   await serveAdministration(manager, authority);
 }
@@ -214,11 +214,12 @@ async function warmUp(
 
 /** Serves the administration API at the same address as the previous manager. */
 async function serveAdministration(manager: Manager, authority: CertificateAuthority): Promise<void> {
-  const { server, cluster, feed, consoleAddress } = manager;
+  const { base, replication, application, security } = manager;
+  const { server, cluster, database, feed, consoleAddress, pseudonyms } = base;
   const { layout, log } = server;
   const ports = portsOf(cluster.portBase);
   // Nobody who is known only to a refused login database gets in.
-  const logins = loginDatabaseOf(manager);
+  const logins = loginDatabaseOf(base);
   const sessions = new ConsoleSessions(logins);
   const origins = ["127.0.0.1", "localhost"].map((host) => `http://${host}:${ports.console}`);
   // The API starts before the records are loaded, because server status does not need them.
@@ -227,19 +228,19 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   const privateKey = readMembershipKey(layout.authority);
   const retiredKeys = () => readRetiredKeys(layout.authority);
   const head = new AuditHead({ file: layout.auditHead, cluster: cluster.name, privateKey, retiredKeys });
-  const audit = new AuditLog(manager, head, () => manager.database.recorded());
-  const tokens = new ApiTokens(manager.database);
+  const audit = new AuditLog({ database, feed }, head, () => database.recorded());
+  const tokens = new ApiTokens(database);
   const singleSignOn = new SingleSignOnProvider({ secretsFolder: layout.secrets, console: consoleAddress });
   const parts = { audit, tokens, people, singleSignOn, ...reviewersOf(manager, { audit, tokens, people }) };
   const router = administrationRouter(manager, parts);
-  audit.nameSubjects(subjectNames(router, { audit, pseudonyms: manager.pseudonyms }));
+  audit.nameSubjects(subjectNames(router, { audit, pseudonyms }));
   const logInAudit = new LogInAudit({
     events: () => sessions.events,
     listen: (listener) => sessions.listen(listener),
     recorded: logins.recorded,
     audit,
   });
-  manager.advice.start(audit);
+  replication.advice.start(audit);
   // A reply to an alert has the user's console permissions, and is audited like a console action.
   manager.alerts.answers.use({
     actorOf: (owner) => sessions.actorOf(owner),
@@ -254,17 +255,17 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
     routes: administrationRoutes(manager, parts),
     upload: bundleUpload,
     audit,
-    idempotencyKeys: new IdempotencyKeys(manager.database, secretOf(join(layout.secrets, "webhook-key"))),
+    idempotencyKeys: new IdempotencyKeys(database, secretOf(join(layout.secrets, "webhook-key"))),
     apiTokens: tokens,
     feed,
-    pseudonyms: manager.pseudonyms,
+    pseudonyms,
     adminToken: readFileSync(layout.adminToken, "utf8").trim(),
-    otherAdminTokens: () => manager.rotation.otherAdminTokens,
+    otherAdminTokens: () => security.rotation.otherAdminTokens,
     jwks: sessions,
     sessions,
     allowedOrigins: () => [...origins, ...consoleAddress.origins],
     opened,
-    whyNotOpened: () => manager.database.refusal,
+    whyNotOpened: () => database.refusal,
     onFault: (error) => log.error({ error: error instanceof Error ? error.stack : error }, "administration"),
   });
   server.onStop(async () => {
@@ -272,9 +273,9 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
     await administration.close();
     await sessions.close();
   });
-  server.onStop(() => manager.traffic.history.save(Date.now()));
+  server.onStop(() => base.traffic.history.save(Date.now()));
   await serveClusterMetrics(manager);
-  const { remotePort } = manager.configuration;
+  const { remotePort } = replication.configuration;
   server.onStop(() => remotePort.close());
   await remotePort.open({
     server,
@@ -287,29 +288,40 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   audit.redact().catch((error: unknown) => log.error({ error: String(error) }, "the audit log could not be redacted"));
   logInAudit.start();
   server.regularly(parts.poll, NOTICES_MS);
-  manager.joining.start(audit);
-  manager.configuration.start(audit);
-  manager.moves.open(audit);
-  manager.rotation.open(parts);
-  manager.storedData.backups.start(audit);
+  replication.joining.start(audit);
+  replication.configuration.start(audit);
+  replication.moves.open(audit);
+  security.rotation.open(parts);
+  application.storedData.backups.start(audit);
   log.info({ url: administration.url }, "the administration API is ready");
 }
 
 /** Approvals, reminders, and what ends with a user's access. */
 function reviewersOf(manager: Manager, { audit, tokens, people }: Pick<ApiParts, "audit" | "tokens" | "people">) {
-  const { database, feed, incidents, alerts, server, consoleAddress, staff } = manager;
-  const base = { database, feed, incidents, log: server.log };
+  const { base, replication, alerts, application, security } = manager;
+  const { database, feed, incidents, consoleAddress, staff } = base;
+  const [{ log }, { joining }, { quarantine }] = [base.server, replication, security];
   staff.use(people, tokens);
   alerts.owners.use(() => subscriberAccounts(people, tokens));
-  const approvals = new Approvals(manager);
-  const delivery = { people, mail: alerts.senders.mail, console: consoleAddress };
-  const notices = new ApprovalNotices({ ...base, approvals, ...delivery });
-  const reminders = new HoldReminders(base);
+  const approvals = new Approvals({ quarantine, repairs: application.repairs });
+  const { mail } = alerts.senders;
+  const notices = new ApprovalNotices({
+    database,
+    feed,
+    incidents,
+    log,
+    approvals,
+    people,
+    mail,
+    console: consoleAddress,
+  });
+  const reminders = new HoldReminders({ database, feed, incidents, log });
   const grants = new Grants({
-    ...base,
+    feed,
+    log,
     staff,
     audit,
-    list: (owners) => grantsOf(manager, { tokens, people, approvals }, owners),
+    list: (owners) => grantsOf({ database, joining, quarantine }, { tokens, people, approvals }, owners),
   });
   const poll = (): void => {
     void notices.poll(performance.now());
@@ -319,10 +331,23 @@ function reviewersOf(manager: Manager, { audit, tokens, people }: Pick<ApiParts,
   return { approvals, notices, grants, poll };
 }
 
-async function serveClusterMetrics(manager: Manager): Promise<void> {
-  const series = clusterMetrics(manager);
-  addBackupMetrics(series, manager.storedData.backups);
-  addRetentionMetrics(series, manager.storedData.retention);
-  const metrics = await serveMetrics(series, portsOf(manager.cluster.portBase).metrics);
-  manager.server.onStop(() => metrics.close());
+async function serveClusterMetrics({ base, replication, application, security, overview }: Manager): Promise<void> {
+  const { server, cluster, database, registry, regulator, traffic } = base;
+  const [{ degrees, rejuvenation }, { conflicts, storedData }] = [replication, application];
+  const [{ detectors }, { monitoring }] = [security, overview];
+  const series = clusterMetrics({
+    database,
+    registry,
+    regulator,
+    traffic,
+    degrees,
+    rejuvenation,
+    conflicts,
+    detectors,
+    monitoring,
+  });
+  addBackupMetrics(series, storedData.backups);
+  addRetentionMetrics(series, storedData.retention);
+  const metrics = await serveMetrics(series, portsOf(cluster.portBase).metrics);
+  server.onStop(() => metrics.close());
 }

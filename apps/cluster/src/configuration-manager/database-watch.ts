@@ -10,11 +10,11 @@ import type { ServerProcess } from "../runtime/server-process.ts";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 import type { LoginDatabase } from "./access/people/sessions.ts";
 import { databaseFailoverIncident } from "./incidents/records/database-failover.ts";
-import type { Manager } from "./manager.ts";
 import type { ManagerStorage } from "./storage/database.ts";
 import { DatabaseGuard } from "./storage/database-guard.ts";
 import { NotPrimary } from "./storage/database-recovery.ts";
 import { MemoryFile } from "./storage/memory.ts";
+import type { Base } from "./base-wiring.ts";
 
 const CHECK_MS = 2_000;
 /** An audit entry precedes its change, so the stamp advances once more after it. */
@@ -48,7 +48,7 @@ function authUrlOf(data: string, cluster: ClusterFile): string | undefined {
 }
 
 /** The login database, as far as it can be trusted. */
-export function loginDatabaseOf({ server, cluster, guards: { auth } }: Manager): LoginDatabase {
+export function loginDatabaseOf({ server, cluster, guards: { auth } }: Base): LoginDatabase {
   const location = (): string | undefined => authUrlOf(server.environment.data, cluster);
   return {
     url: () => (auth.refusal === undefined ? location() : undefined),
@@ -66,9 +66,12 @@ export function loginDatabaseOf({ server, cluster, guards: { auth } }: Manager):
 }
 
 /** Returns a function that runs one check, unless one is running. It never rejects. */
-function checker(manager: Manager, name: StampedDatabase, url: () => string | undefined): () => Promise<void> {
-  const { server, feed, incidents } = manager;
-  const guard = manager.guards[name];
+function checker(
+  { server, feed, incidents, guards }: Base,
+  name: StampedDatabase,
+  url: () => string | undefined,
+): () => Promise<void> {
+  const guard = guards[name];
   let isReporting = false;
   const report = async (address: string, failovers: readonly DatabaseFailover[]): Promise<void> => {
     isReporting = true;
@@ -103,10 +106,10 @@ function checker(manager: Manager, name: StampedDatabase, url: () => string | un
 }
 
 /** @param hasLease the manager then makes way at once, because its lease and its state were in the refused database */
-export function watchDatabases(manager: Manager, hasLease: boolean): void {
-  const { server, cluster, database, guards } = manager;
-  const checkManager = checker(manager, "manager", () => database.url);
-  const checkAuth = checker(manager, "auth", () => authUrlOf(server.environment.data, cluster));
+export function watchDatabases(base: Base, hasLease: boolean): void {
+  const { server, cluster, database, guards } = base;
+  const checkManager = checker(base, "manager", () => database.url);
+  const checkAuth = checker(base, "auth", () => authUrlOf(server.environment.data, cluster));
   let wasRefused = false;
   const watch = async (): Promise<void> => {
     await checkManager();

@@ -6,38 +6,22 @@ import { allowsDrills } from "../runtime/configuration/cluster-file.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { recordProcess } from "../runtime/record-process.ts";
 import { AdministrationError } from "./api/actor.ts";
-import { ClusterView, type ClusterViewParts } from "./overview/summary/cluster-view.ts";
+import type { ClusterView } from "./overview/summary/cluster-view.ts";
 import type { DrillLeft } from "./storage/drill-record.ts";
-import type { MemoryPart } from "./storage/memory.ts";
 import { parseMessages, readMessages, messagesPath } from "./incidents/drill-control/drill-ledger.ts";
 import { DrillRuns, type DrillRunsParts, type DrillTools } from "./incidents/drill-control/drill-runs.ts";
-import type { BaseParts } from "./links/base-parts.ts";
-import type { Agents } from "./cluster/nodes/agents.ts";
 import type { ApplicationVersions } from "./application/versions/application-versions.ts";
-import type { Blocks } from "./quarantine/blocks/blocks.ts";
-import type { Clients } from "./access/clients/clients.ts";
-import type { Convictions } from "./incidents/convictions/convictions.ts";
-import type { Rejuvenation } from "./cluster/rejuvenation/rejuvenation.ts";
-import type { StoredData } from "./stored-data.ts";
+import type { Base } from "./base-wiring.ts";
+import type { Replication } from "./replication-wiring.ts";
+import type { Security } from "./security-wiring.ts";
 
 const PROCESS = "drill";
 /** Copying a database takes longest. */
 const ACTION_LIMIT_MS = 120_000;
 const MESSAGES_BYTES_MAX = 1024 * 1024;
 
-interface Parts extends BaseParts<"feed" | "state">, ClusterViewParts {
-  readonly agents: Agents;
-  readonly applications: ApplicationVersions;
-  readonly blocks: Blocks;
-  readonly clients: Clients;
-  readonly convictions: Convictions;
-  readonly rejuvenation: Rejuvenation;
-  readonly storedData: StoredData;
-}
-
-/** Call this after the rest of the manager is constructed. */
-export function drillRunsOf(manager: Parts, memory: MemoryPart<"drills">): DrillRuns {
-  const { cluster, server, feed } = manager;
+export function drillRunsOf(base: Base, tools: DrillTools): DrillRuns {
+  const { cluster, server, feed, memory } = base;
   const { layout, environment, log } = server;
   const ports = portsOf(cluster.portBase);
   return new DrillRuns({
@@ -53,18 +37,20 @@ export function drillRunsOf(manager: Parts, memory: MemoryPart<"drills">): Drill
     node: environment.node,
     memory,
     recordProcess: (pid) => recordProcess(layout.run, PROCESS, pid),
-    follow: (left) => follow(manager, left),
-    tools: drillToolsOf(manager),
+    follow: (left) => follow(base, left),
+    tools,
   });
 }
 
 /** The nodes of the first host share its folder and ports, so one agent acts for all of them. */
-const actingAgent = ({ nodes }: Parts, node: string): string =>
+const actingAgent = ({ nodes }: Base, node: string): string =>
   nodes.isLocal(node) ? (nodes.all.find(({ name }) => nodes.isLocal(name))?.name ?? node) : node;
 
 /** Liveness is read first, so that the last messages of a process that has exited are not missed. */
-async function follow(manager: Parts, { node, drillId }: DrillLeft): ReturnType<DrillRunsParts["follow"]> {
-  const { nodes, agents, server } = manager;
+async function follow(
+  { nodes, agents, server }: Base,
+  { node, drillId }: DrillLeft,
+): ReturnType<DrillRunsParts["follow"]> {
   let isAlive = false;
   try {
     if (nodes.isHere(node)) {
@@ -86,8 +72,14 @@ async function follow(manager: Parts, { node, drillId }: DrillLeft): ReturnType<
   }
 }
 
-function drillToolsOf(manager: Parts): DrillTools {
-  const { membership, regulator, clients, blocks, rejuvenation, degrees, applications, state } = manager;
+export function drillToolsOf(
+  base: Base,
+  { rejuvenation, degrees }: Replication,
+  applications: ApplicationVersions,
+  { clients, blocks, convictions }: Security,
+  view: ClusterView,
+): DrillTools {
+  const { membership, regulator, state, agents } = base;
   const actor = { name: "drill", role: "admin", via: "local" } as const;
   return {
     replaceServer: (name, entry, isLasting) => membership.replace(name, entry, isLasting),
@@ -111,18 +103,13 @@ function drillToolsOf(manager: Parts): DrillTools {
     currentVersion: () => applications.current,
     deploy: async (hash) => void (await applications.deploy({ hash, trialRequests: 0 }, actor)),
     rollBack: async () => void (await applications.rollBack(undefined, actor)),
-    status: () => new ClusterView(manager, manager.storedData.backups).status(),
+    status: () => view.status(),
     async onHost(server, action, input) {
       const node = membership.nodeOf(server);
       if (node === undefined) throw new Error(`there is no server named ${server}`);
-      return manager.agents.ask(
-        actingAgent(manager, node),
-        drillAction,
-        { action, input },
-        { timeoutMs: ACTION_LIMIT_MS },
-      );
+      return agents.ask(actingAgent(base, node), drillAction, { action, input }, { timeoutMs: ACTION_LIMIT_MS });
     },
-    convictions: () => manager.convictions.list(),
-    dismiss: (name) => manager.convictions.dismiss(name, actor),
+    convictions: () => convictions.list(),
+    dismiss: (name) => convictions.dismiss(name, actor),
   };
 }

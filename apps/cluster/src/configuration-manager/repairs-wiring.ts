@@ -3,33 +3,29 @@ import { join } from "node:path";
 import { StoredData } from "@redoubt/application/internal";
 import { tryOr } from "../adapters/try-or.ts";
 import { keyDeriver, readUserKeys } from "../traffic-regulator/end-users/user-keys.ts";
-import type { Staff } from "./access/staff/staff.ts";
 import type { Version } from "./application/repairs/planning/reexecution.ts";
 import { RepairStore } from "./application/repairs/repair-store.ts";
 import { Repairs } from "./application/repairs/repairs.ts";
 import type { ApplicationVersions } from "./application/versions/application-versions.ts";
 import { currentValues, Upgrader } from "./application/versions/current-values.ts";
-import type { JobRunner } from "./cluster/jobs/runner.ts";
 import type { Effects } from "./effects/effects.ts";
-import type { Incidents } from "./incidents/records/incidents.ts";
-import type { BaseParts } from "./links/base-parts.ts";
-import type { Quarantine } from "./quarantine/review/quarantine.ts";
 import type { StoredData as Subjects } from "./stored-data.ts";
+import type { Base } from "./base-wiring.ts";
 
 const ERASE_MS = 10_000;
 
-interface Parts extends BaseParts<"server" | "database" | "regulator"> {
-  readonly jobs: JobRunner;
-  readonly staff: Staff;
+interface Parts {
   readonly applications: ApplicationVersions;
   readonly effects: Effects;
-  readonly incidents: Incidents;
-  readonly quarantine: Quarantine;
   readonly storedData: Pick<Subjects, "history" | "retention" | "checks">;
 }
 
-export function repairsOf(manager: Parts): Repairs {
-  const { applications, regulator, effects, storedData } = manager;
+export function repairsOf(
+  base: Base,
+  { applications, effects, storedData }: Parts,
+  needsTwoPersons: () => boolean,
+): Repairs {
+  const { server, database, jobs, incidents, regulator, staff } = base;
   const { history } = storedData;
   const versions = new Map<string, Version>();
   const load = (hash: string): Version => {
@@ -38,36 +34,36 @@ export function repairsOf(manager: Parts): Repairs {
     versions.set(hash, version);
     return version;
   };
-  const store = new RepairStore(manager.database);
-  manager.server.regularly(() => {
+  const store = new RepairStore(database);
+  server.regularly(() => {
     const at = storedData.retention.horizon?.at;
     // It is tried again in the next round.
     if (at !== undefined) store.eraseBefore(at).catch(() => undefined);
   }, ERASE_MS);
   return new Repairs({
     store,
-    jobs: manager.jobs,
-    log: manager.server.log,
-    incidents: manager.incidents,
+    jobs,
+    log: server.log,
+    incidents,
     history,
     regulator,
     applications,
     request: effects.requests.request,
     failedOf: (check) => storedData.checks.failedOf(check),
     currentVersion: () => load(applications.current),
-    needsTwoPersons: () => manager.quarantine.twoPersonRule.reasons.length > 0,
-    checkAsker: (name) => manager.staff.checkAsker(name, "repair.apply"),
+    needsTwoPersons,
+    checkAsker: (name) => staff.checkAsker(name, "repair.apply"),
     pauseEffects: () => effects.pause(),
     ports: {
       valuesAt: (objects, cursor) => history.valuesAt(objects, cursor),
       replay: (request) => regulator.replay(request),
-      upgrade: (hash, type, stored) => currentValues(join(manager.server.layout.applications, hash), type, stored),
+      upgrade: (hash, type, stored) => currentValues(join(server.layout.applications, hash), type, stored),
       violation({ hash, contract }, type, stored) {
-        const upgrader = new Upgrader(join(manager.server.layout.applications, hash));
+        const upgrader = new Upgrader(join(server.layout.applications, hash));
         return upgrader.violation(contract, type, stored).finally(() => upgrader.close());
       },
       versionOf: (hash) => tryOr(() => load(hash), undefined),
-      deriveKey: keyDeriver(() => readUserKeys(manager.server.layout.userKey)),
+      deriveKey: keyDeriver(() => readUserKeys(server.layout.userKey)),
     },
   });
 }

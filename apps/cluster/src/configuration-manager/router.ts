@@ -44,7 +44,6 @@ import { nodeProcedures } from "./cluster/nodes/procedures.ts";
 import { retentionProcedures } from "./cluster/retention/procedures.ts";
 import { rotationProcedures } from "./cluster/rotation/procedures.ts";
 import { serverProcedures } from "./cluster/servers/procedures.ts";
-import { Servers } from "./cluster/servers/servers.ts";
 import { configProcedures } from "./cluster/settings/procedures.ts";
 import { effectProcedures } from "./effects/procedures.ts";
 import { convictionProcedures } from "./incidents/convictions/procedures.ts";
@@ -59,7 +58,6 @@ import { healthProcedures } from "./overview/health/procedures.ts";
 import { monitoringProcedures } from "./overview/monitoring/procedures.ts";
 import { Checklist } from "./overview/setup/checklist.ts";
 import { setupProcedures } from "./overview/setup/procedures.ts";
-import { ClusterView } from "./overview/summary/cluster-view.ts";
 import { clusterProcedures } from "./overview/summary/procedures.ts";
 import { tourProcedures } from "./overview/tour/procedures.ts";
 import { Tour } from "./overview/tour/tour.ts";
@@ -88,7 +86,11 @@ export interface ApiParts {
   readonly singleSignOn: SingleSignOnProvider;
 }
 
-const subjectsOf = ({ nodes, registry, clients, applications, database }: Manager): Subjects => ({
+const subjectsOf = ({
+  base: { nodes, registry, database },
+  security: { clients },
+  application: { applications },
+}: Manager): Subjects => ({
   names: async () => [
     ...nodes.all.map(({ name }) => name),
     ...registry.servers.map(({ server }) => server),
@@ -99,86 +101,90 @@ const subjectsOf = ({ nodes, registry, clients, applications, database }: Manage
     (await database.answering((store) => store.incidentGroups.list({ subject, limit: 1, openOnly: false }))).length > 0,
 });
 
-const endUsersOf = (manager: Manager, requests: Requests): EndUsers =>
+const endUsersOf = ({ base, application, security }: Manager, requests: Requests): EndUsers =>
   new EndUsers({
     requests,
-    contract: () => manager.applications.contractOf(manager.applications.current),
-    history: manager.storedData.history,
-    blocks: manager.blocks,
-    quarantined: async (principal, limit) =>
-      (await manager.regulator.readLog("L1", limit, undefined, principal)).entries,
-    request: manager.effects.requests.request,
+    contract: () => application.applications.contractOf(application.applications.current),
+    history: application.storedData.history,
+    blocks: security.blocks,
+    quarantined: async (principal, limit) => (await base.regulator.readLog("L1", limit, undefined, principal)).entries,
+    request: application.effects.requests.request,
   });
 
 export function administrationRouter(
   manager: Manager,
   { audit, tokens, people, grants, singleSignOn, approvals, notices }: ApiParts,
 ) {
-  const { database, alerts, rules, signatures, rejuvenation } = manager;
-  const { backups, retention, history, timeline, checks, verifications } = manager.storedData;
-  const explorer = new StateExplorer(manager, retention);
-  const values = new ObjectValues(manager);
-  const search = new HistorySearch({ history, values, state: manager.state, applications: manager.applications });
-  const bundles = manager.server.layout.applications;
-  const exports = new Exports({ history, timeline, applications: manager.applications, bundles });
-  const requests = new Requests(manager, retention, search);
-  const servers = new Servers(manager);
+  const { base, replication, alerts, application, security, overview } = manager;
+  const { server, cluster, contract, database, nodes, agents, registry, membership, regulator, state, traffic } = base;
+  const { degrees, servers } = replication;
+  const { applications, effects } = application;
+  const { backups, retention, history, timeline, checks, verifications } = application.storedData;
+  const { clients, rules, signatures } = security;
+  const { monitoring, marks } = overview;
+  const values = new ObjectValues({ state, degrees, applications, retention });
+  const search = new HistorySearch({ history, values, state, applications });
+  const exports = new Exports({ history, timeline, applications, bundles: server.layout.applications });
+  const requests = new Requests({ contract, database, regulator, state, traffic }, retention, search);
+  const checklist = new Checklist({ cluster, database, alerts, monitoring, backups });
+  const explorer = new StateExplorer({ contract, database, registry, state, marks }, retention);
+  const corruption = new Corruption({ server, nodes, agents, membership, state });
+  const tour = cluster.demo && new Tour({ server, cluster, database, registry, clients, rules }, servers);
   return router({
-    applications: applicationProcedures(manager.applications),
+    applications: applicationProcedures(applications),
     approvals: approvalProcedures(approvals, notices),
     audit: auditProcedures(audit),
     backtests: backtestProcedures(rules.backtests),
     backups: backupProcedures(backups),
-    blocks: blockProcedures(manager.blocks, signatures),
-    clients: clientProcedures(manager.clients),
-    cluster: clusterProcedures(new ClusterView(manager, backups), manager.traffic, manager.feed),
-    config: configProcedures(manager.configuration.settings),
-    conflicts: conflictProcedures(manager.conflicts),
-    convictions: convictionProcedures(manager.convictions),
+    blocks: blockProcedures(security.blocks, signatures),
+    clients: clientProcedures(clients),
+    cluster: clusterProcedures(overview.view, traffic, base.feed),
+    config: configProcedures(replication.configuration.settings),
+    conflicts: conflictProcedures(application.conflicts),
+    convictions: convictionProcedures(security.convictions),
     data: dataProcedures(exports, verifications),
-    degrees: degreeProcedures(manager.advice, manager.degrees),
-    detectors: detectorProcedures(manager.detectors),
-    drills: drillProcedures(manager.drills),
-    effects: effectProcedures(manager.effects),
+    degrees: degreeProcedures(replication.advice, degrees),
+    detectors: detectorProcedures(security.detectors),
+    drills: drillProcedures(overview.drills),
+    effects: effectProcedures(effects),
     endUsers: endUserProcedures(endUsersOf(manager, requests)),
-    health: healthProcedures(manager.history),
-    history: historyProcedures(
-      search,
-      checks,
-      new ChangeFeed({ history, timeline, applications: manager.applications }),
-    ),
+    health: healthProcedures(overview.history),
+    history: historyProcedures(search, checks, new ChangeFeed({ history, timeline, applications })),
     incidents: incidentProcedures(new IncidentRecords(database, (finding) => alerts.silences.until(finding))),
-    isolation: isolationProcedures(manager.isolation),
-    jobs: jobProcedures(manager.jobs),
-    load: loadProcedures(manager.load),
+    isolation: isolationProcedures(security.isolation),
+    jobs: jobProcedures(base.jobs),
+    load: loadProcedures(security.load),
     maintenance: maintenanceProcedures(alerts),
-    masters: masterProcedures(new Masters(manager)),
-    monitoring: monitoringProcedures(manager.monitoring),
-    nodes: { ...nodeProcedures(manager.joining), ...moveProcedures(manager.moves) },
+    masters: masterProcedures(new Masters({ registry, membership, state })),
+    monitoring: monitoringProcedures(monitoring),
+    nodes: { ...nodeProcedures(replication.joining), ...moveProcedures(replication.moves) },
     people: peopleProcedures(singleSignOn, people, grants, alerts.owners),
-    quarantine: quarantineProcedures(manager.quarantine, new Replays(manager)),
-    repairs: repairProcedures(manager.repairs),
+    quarantine: quarantineProcedures(security.quarantine, new Replays({ database, regulator, applications })),
+    repairs: repairProcedures(application.repairs),
     requests: requestProcedures(requests),
     retention: retentionProcedures(retention),
-    rotation: rotationProcedures(manager.rotation),
+    rotation: rotationProcedures(security.rotation),
     rules: ruleProcedures(rules),
-    senders: senderProcedures(manager.consoleAddress, alerts.senders, (channel) => alerts.retryNow(channel)),
-    servers: serverProcedures(servers, rejuvenation),
-    setup: setupProcedures(new Checklist(manager), manager),
+    senders: senderProcedures(base.consoleAddress, alerts.senders, (channel) => alerts.retryNow(channel)),
+    servers: serverProcedures(servers, replication.rejuvenation),
+    setup: setupProcedures(checklist, { cluster, database, effects }),
     signatures: signatureProcedures(signatures, rules.backtests),
     silences: silenceProcedures(alerts, (about) => checkSubject(about, subjectsOf(manager))),
-    state: stateProcedures(values, explorer, new VersionSearch(manager), new Corruption(manager)),
+    state: stateProcedures(values, explorer, new VersionSearch({ database, state }), corruption),
     subscriptions: subscriptionProcedures(alerts),
     tokens: tokenProcedures(tokens, grants),
-    tour: tourProcedures(manager.cluster.demo && new Tour(manager, servers)),
+    tour: tourProcedures(tour),
   });
 }
 
 export type AdministrationRouter = ReturnType<typeof administrationRouter>;
 
-export const administrationRoutes = (manager: Manager, { audit }: ApiParts): Route[] => [
-  archiveRoute(manager.isolation, audit),
-  backupRoute(manager.storedData.relay),
-  reachedRoute(manager.consoleAddress),
-  unsubscribeRoute(manager.alerts, audit),
+export const administrationRoutes = (
+  { base, alerts, application, security }: Manager,
+  { audit }: ApiParts,
+): Route[] => [
+  archiveRoute(security.isolation, audit),
+  backupRoute(application.storedData.relay),
+  reachedRoute(base.consoleAddress),
+  unsubscribeRoute(alerts, audit),
 ];

@@ -6,24 +6,9 @@ import { ClusterSettings } from "./cluster/settings/cluster-settings.ts";
 import { checkOnHosts } from "./cluster/settings/host-checks.ts";
 import { Rollout } from "./cluster/settings/rollout.ts";
 import { takeFlags } from "./cluster/settings/submitted-flags.ts";
-import type { MemoryPart } from "./storage/memory.ts";
-import type { BaseParts } from "./links/base-parts.ts";
-import type { JobRunner } from "./cluster/jobs/runner.ts";
 import type { DisruptionGate } from "./membership/disruption-gate.ts";
-import type { NodeRecords } from "./cluster/nodes/node-records.ts";
-import type { Agents } from "./cluster/nodes/agents.ts";
-import type { ConsoleAddress } from "./alerts/senders/console-address.ts";
 import type { RestartCheck } from "./cluster/rejuvenation/restart-check.ts";
-
-interface Parts extends BaseParts<"server" | "cluster" | "membership" | "registry" | "regulator"> {
-  readonly memory: MemoryPart<"settings">;
-  readonly jobs: JobRunner;
-  readonly gate: DisruptionGate;
-  readonly nodes: NodeRecords;
-  readonly agents: Agents;
-  readonly consoleAddress: ConsoleAddress;
-  readonly restartProblem: RestartCheck;
-}
+import type { Base } from "./base-wiring.ts";
 
 export interface Configuration {
   readonly settings: ClusterSettings;
@@ -33,21 +18,21 @@ export interface Configuration {
   start(audit: AuditTrail): void;
 }
 
-export function configurationOf(manager: Parts): Configuration {
-  const { server, cluster, membership, nodes, agents } = manager;
+export function configurationOf(base: Base, gate: DisruptionGate, restartProblem: RestartCheck): Configuration {
+  const { server, cluster, memory, jobs, nodes, agents, registry, membership, regulator, consoleAddress } = base;
   const remotePort = new RemotePort(server.environment.server, () => cluster.remote);
-  const rollout = new Rollout(manager);
+  const rollout = new Rollout({ memory, jobs, membership, registry, gate, restartProblem });
   const settings = new ClusterSettings({
     data: server.environment.data,
     cluster,
-    memory: manager.memory,
+    memory,
     membership,
-    check: (after) => checkOnHosts(manager, cluster, after),
+    check: (after) => checkOnHosts({ server, registry, membership, nodes, agents }, cluster, after),
     pending: () => [...rollout.pending, ...remotePort.pending],
     onChanged() {
       rollout.begin();
-      manager.regulator.configure();
-      manager.consoleAddress.settingsChanged();
+      regulator.configure();
+      consoleAddress.settingsChanged();
       remotePort.settingsChanged();
     },
   });

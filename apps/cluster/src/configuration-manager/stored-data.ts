@@ -9,25 +9,17 @@ import { HistoryChecks } from "./application/history/checks.ts";
 import { HistoryReader } from "./application/history/reader.ts";
 import { Timeline } from "./application/history/timeline.ts";
 import { Retention } from "./cluster/retention/retention.ts";
-import type { MemoryFile } from "./storage/memory.ts";
 import type { BackupRelay } from "./cluster/backups/backup-relay.ts";
 import { Backups } from "./cluster/backups/backups.ts";
 import { JournalReports } from "./cluster/backups/journal-reports.ts";
 import { SpareData, type StoringComponent } from "./cluster/backups/spare-data.ts";
-import type { BaseParts } from "./links/base-parts.ts";
-import type { JobRunner } from "./cluster/jobs/runner.ts";
-import type { MemberAdmission } from "./replication/degrees/member-admission.ts";
 import { lacksHistory } from "./membership/views.ts";
 import { holdsHistory } from "./membership/history-holders.ts";
-import type { Agents } from "./cluster/nodes/agents.ts";
 import type { ApplicationVersions } from "./application/versions/application-versions.ts";
-import type { Degrees } from "./replication/degrees/degrees.ts";
 import type { Effects } from "./effects/effects.ts";
-import type { Incidents } from "./incidents/records/incidents.ts";
-import type { Monitoring } from "./overview/monitoring/monitoring.ts";
-import type { NodeRecords } from "./cluster/nodes/node-records.ts";
 import type { Repairs } from "./application/repairs/repairs.ts";
-import type { TrafficView } from "./overview/health/traffic.ts";
+import type { Base } from "./base-wiring.ts";
+import type { Replication } from "./replication-wiring.ts";
 
 const REFRESH_MS = 1_000;
 const SWEEP_MS = 5_000;
@@ -35,19 +27,11 @@ const GROWTH_MS = 60_000;
 /** A cluster that does not serve after this long is backed up anyway. */
 const START_SECONDS = 120;
 
-interface Parts
-  extends BaseParts<"server" | "cluster" | "database" | "feed" | "membership" | "registry" | "regulator" | "state"> {
-  readonly jobs: JobRunner;
-  readonly admission: MemberAdmission;
-  readonly agents: Agents;
+interface Parts {
   readonly applications: ApplicationVersions;
-  readonly degrees: Degrees;
   readonly effects: Effects;
-  readonly incidents: Incidents;
-  readonly monitoring: Monitoring;
-  readonly nodes: NodeRecords;
-  readonly repairs: Repairs;
-  readonly traffic: TrafficView;
+  readonly isServing: () => boolean;
+  readonly removed: Repairs["removedBy"];
 }
 
 export class StoredData {
@@ -58,21 +42,23 @@ export class StoredData {
   readonly checks: HistoryChecks;
   readonly verifications: Verifications;
   readonly relay: BackupRelay;
-  readonly #manager: Parts;
+  readonly #base: Base;
+  readonly #admission: Replication["admission"];
   readonly #reports: JournalReports;
   readonly #spares: SpareData;
   readonly #stops: (() => void)[] = [];
 
-  constructor(manager: Parts, memory: MemoryFile) {
-    const { server, cluster, incidents, registry, state, degrees, regulator, membership, jobs } = manager;
+  constructor(base: Base, { degrees, admission }: Replication, { applications, effects, isServing, removed }: Parts) {
+    const { server, cluster, database, memory, incidents, jobs, traffic } = base;
+    const { nodes, agents, registry, membership, regulator, state } = base;
     const { log, layout, environment } = server;
     const { data } = environment;
-    this.#manager = manager;
+    this.#base = base;
+    this.#admission = admission;
     this.#reports = new JournalReports({ memory, registry, state, degrees, regulator });
-    const mayStart = (): boolean =>
-      !existsSync(layout.ending) && (manager.monitoring.service.isServing || process.uptime() > START_SECONDS);
+    const mayStart = (): boolean => !existsSync(layout.ending) && (isServing() || process.uptime() > START_SECONDS);
     this.backups = new Backups({ data, cluster, incidents, jobs, mayStart });
-    const hasTraffic = (): boolean => manager.traffic.current.requestsPerSecond > 0;
+    const hasTraffic = (): boolean => traffic.current.requestsPerSecond > 0;
     this.history = new HistoryReader({
       state,
       hasTraffic,
@@ -88,8 +74,6 @@ export class StoredData {
         }),
     });
     this.timeline = new Timeline(this.history, memory.value.restores);
-    const { database, applications } = manager;
-    const removed = () => manager.repairs.removedBy();
     this.checks = new HistoryChecks({
       history: this.history,
       values: (prefix, at) => this.history.pagesAt(prefix, at),
@@ -108,9 +92,12 @@ export class StoredData {
       isDeploying: () => applications.actions.length > 0,
       hasTraffic,
     });
-    this.retention = new Retention(manager, () => this.history.holds);
+    this.retention = new Retention(
+      { server, cluster, database, registry, state, nodes, agents, effects },
+      () => this.history.holds,
+    );
     this.relay = {
-      agents: manager.agents,
+      agents,
       memoryText: () => JSON.stringify(memory.value),
       takeRun: (record) => this.backups.takeRun(record),
     };
@@ -141,7 +128,7 @@ export class StoredData {
 
   /** A cluster that was restored onto one machine has the incidents of the original's hosts, which never come up again. */
   async #closeIncidentsOfFormerNodes(): Promise<void> {
-    const { incidents, nodes } = this.#manager;
+    const { incidents, nodes } = this.#base;
     for (const { key, subject } of await incidents.openOfKind("node-down"))
       if (key === `node-down:${subject}` && !nodes.get(subject)) await incidents.close(key, NODE_REMOVED);
   }
@@ -155,20 +142,19 @@ export class StoredData {
     const once = async (): Promise<void> => {
       if (isWorking) return;
       isWorking = true;
-      await work().catch((error: unknown) => this.#manager.server.log.warn({ error: messageOf(error) }, failure));
+      await work().catch((error: unknown) => this.#base.server.log.warn({ error: messageOf(error) }, failure));
       isWorking = false;
     };
     this.#stops.push(inStep(() => void once(), periodMs));
   }
 
   async #isSettled(component: StoringComponent): Promise<boolean> {
-    const { registry, admission } = this.#manager;
-    const servers = registry.of(component);
+    const servers = this.#base.registry.of(component);
     const isComplete = (server: string): boolean =>
       component === "traffic-regulator" || this.#reports.isComplete(server);
     const areAllWell = servers.length > 0 && servers.every(({ server, state }) => state === "up" && isComplete(server));
     if (component === "state-master" && !servers.every(holdsHistory)) return false;
     if (servers.some(lacksHistory)) return false;
-    return areAllWell && (await admission.waitsFor(component)) === undefined;
+    return areAllWell && (await this.#admission.waitsFor(component)) === undefined;
   }
 }

@@ -9,22 +9,22 @@ import type { BaseParts } from "../links/base-parts.ts";
 import { Effects } from "./effects.ts";
 import { refusedWebhooksOf } from "./refused-webhooks.ts";
 
-interface ManagerParts extends BaseParts<"server" | "cluster" | "regulator" | "registry"> {
+interface Parts extends BaseParts<"server" | "cluster" | "regulator" | "registry"> {
   readonly incidents: Incidents;
-  readonly alerts: { readonly senders: { readonly mail: MailServer; readonly pacer: Pacer } };
+  readonly senders: { readonly mail: MailServer; readonly pacer: Pacer };
   readonly applications: ApplicationVersions;
 }
 
 export const effectsOf = (
-  { server, cluster, incidents, alerts, regulator, registry, applications }: ManagerParts,
+  { server, cluster, incidents, senders, regulator, registry, applications }: Parts,
   restoredAt: number | undefined,
 ): Effects =>
   new Effects({
     secretsFolder: server.layout.secrets,
     restoredAt,
     incidents,
-    sendMail: (message, from, mask) => alerts.senders.mail.send(message, "effect", from, mask),
-    pacer: alerts.senders.pacer,
+    sendMail: (message, from, mask) => senders.mail.send(message, "effect", from, mask),
+    pacer: senders.pacer,
     codeMails: {
       readKeys: () => readUserKeys(server.layout.userKey),
       print: cluster.development

@@ -20,7 +20,7 @@ const KEPT_MAX = 2_000;
 const WAIT_MS = 1_000;
 
 interface UserNamesParts {
-  readonly storedData: { readonly history: Pick<History, "end" | "valuesAt"> };
+  readonly history: Pick<History, "end" | "valuesAt">;
   readonly contract: ContractJson;
   readonly applications: { readonly contracts: readonly ContractJson[] };
 }
@@ -68,7 +68,7 @@ export class UserNames {
     const now = performance.now();
     const missing = [...new Set(objects)].filter((object) => (this.#read.get(object)?.until ?? 0) <= now);
     if (missing.length === 0) return;
-    const { history } = this.#parts.storedData;
+    const { history } = this.#parts;
     const values = history.end().then((end) => history.valuesAt(missing, end));
     for (const object of missing) {
       const name = values.then((found) => this.#nameIn(object, found.get(object)?.bytes)).catch(() => null);

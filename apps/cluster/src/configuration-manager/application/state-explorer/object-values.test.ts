@@ -14,7 +14,7 @@ function show(replies: readonly (string | undefined)[], { object = "account/1", 
     objects: [{ type: "account", confidentialFields, sensitiveFields: ["pay"] }],
   }));
   const values = new ObjectValues({
-    storedData: { retention: { horizon: undefined } },
+    retention: { horizon: undefined },
     state: { describe: async () => answers as never },
     degrees: { statusOf: () => ({ faultsToleratedByDesign: 1 }) as never },
     applications: { overview: async () => ({ versions }) as never },

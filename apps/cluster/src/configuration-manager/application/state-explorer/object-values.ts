@@ -17,7 +17,7 @@ export interface ObjectValuesParts {
   readonly state: Pick<StateLink, "describe">;
   readonly degrees: Pick<Degrees, "statusOf">;
   readonly applications: Pick<ApplicationVersions, "overview">;
-  readonly storedData: { readonly retention: { readonly horizon: HorizonMark | undefined } };
+  readonly retention: { readonly horizon: HorizonMark | undefined };
 }
 
 export interface ValueRequest {
@@ -45,7 +45,7 @@ export class ObjectValues {
   }
 
   async #read(object: string, number: number, c1: Digest): Promise<{ bytes: string; servers: string[] }> {
-    const { state, degrees, storedData } = this.#parts;
+    const { state, degrees, retention } = this.#parts;
     const needed = weakQuorum(degrees.statusOf("state-replica").faultsToleratedByDesign);
     const answers = await state.describe(object, { from: number, to: number }, c1);
     const holders = new Map<string, string[]>();
@@ -57,7 +57,7 @@ export class ObjectValues {
     if (holders.size === 0 && answers.length >= needed)
       throw new AdministrationError(
         "not-found",
-        `No replica that answers can read version ${number} of ${object}.${droppedNote(storedData.retention.horizon)}`,
+        `No replica that answers can read version ${number} of ${object}.${droppedNote(retention.horizon)}`,
       );
     const message = `Fewer than ${needed} replicas returned the same value, so it cannot be trusted.`;
     throw new AdministrationError("unavailable", message);

@@ -16,7 +16,6 @@ import { domainFindings, strandedFindings } from "../../replication/placement/la
 import type { MemoryPart } from "../../storage/memory.ts";
 import { type Finding, withFindings } from "../health/finding.ts";
 import { closeIncidentsOfRemoved, reportCondition } from "../health/health-events.ts";
-import type { TrafficView } from "../health/traffic.ts";
 import type { HealthFinding, ServiceCheck } from "../health/types.ts";
 import { FindingIncidents } from "../resources/finding-incidents.ts";
 import { type ResourceParts, Resources } from "../resources/resources.ts";
@@ -35,7 +34,6 @@ interface MonitoringParts extends BaseParts<"feed" | "membership" | "regulator">
   readonly incidents: Incidents;
   readonly jobs: JobRunner;
   readonly applications: Pick<ApplicationVersions, "failedBuild" | "current" | "contractOf">;
-  readonly traffic: TrafficView;
   readonly alerts: Pick<Alerts, "awaited" | "direct">;
   readonly convictions: Pick<Convictions, "findings">;
   readonly configuration: { readonly rollout: { readonly isAdvancing: boolean } };

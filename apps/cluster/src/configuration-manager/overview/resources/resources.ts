@@ -34,7 +34,7 @@ export interface ResourceParts extends BaseParts<"server" | "cluster" | "databas
   readonly consoleAddress: Pick<ConsoleAddress, "url">;
   readonly rejuvenation: Pick<Rejuvenation, "blocked">;
   readonly detectors: Pick<Detectors, "reported">;
-  readonly storedData: { readonly retention: Pick<Retention, "findings"> };
+  readonly retention: Pick<Retention, "findings">;
 }
 
 export class Resources {
@@ -84,7 +84,7 @@ export class Resources {
       ...this.databases.findings,
       ...this.#keys.findings,
       ...this.#parts.registry.servers.flatMap(journalFinding),
-      ...this.#parts.storedData.retention.findings,
+      ...this.#parts.retention.findings,
       ...this.#parts.rejuvenation.blocked.map(restartFinding),
       ...detectorFindings(this.#parts.detectors.reported),
     ];

@@ -21,7 +21,7 @@ beforeEach(() => {
       senders: { show: async () => ({ mail: world.mail }) },
     },
     monitoring: { heartbeat: { show: () => world.heartbeat } },
-    storedData: { backups: { summary: () => ({ lastGoodAt: null }) } },
+    backups: { summary: () => ({ lastGoodAt: null }) },
     cluster: { drills: true },
   } as unknown as ChecklistParts);
 });

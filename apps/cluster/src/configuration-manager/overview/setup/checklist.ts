@@ -15,7 +15,7 @@ export interface ChecklistParts {
   readonly database: Pick<ManagerDatabase, "answering">;
   readonly alerts: Pick<Alerts, "list" | "deliveries"> & { readonly senders: Pick<Alerts["senders"], "show"> };
   readonly monitoring: { readonly heartbeat: Pick<OutsideHeartbeat, "show"> };
-  readonly storedData: { readonly backups: Pick<Backups, "summary"> };
+  readonly backups: Pick<Backups, "summary">;
   readonly cluster: { readonly drills: boolean };
 }
 
@@ -29,7 +29,7 @@ export class Checklist {
   }
 
   async steps(): Promise<SetupStep[]> {
-    const { database, alerts, monitoring, storedData, cluster } = this.#parts;
+    const { database, alerts, monitoring, backups, cluster } = this.#parts;
     const settings = await database.answering((store) => store.settings.all());
     const noted = (name: Name): unknown => settings.find(({ key }) => key === settingOf(name))?.value;
     const [subscriptions, { mail }] = await Promise.all([alerts.list(null), alerts.senders.show()]);
@@ -41,7 +41,7 @@ export class Checklist {
       "mail-server": mail !== null && (mail.problem === null || wasTested),
       subscription: hasSubscriber,
       "test-alert": wasTested,
-      backup: storedData.backups.summary().lastGoodAt !== null,
+      backup: backups.summary().lastGoodAt !== null,
       heartbeat: heartbeat !== null && (heartbeat.problem === null || heartbeat.lastSentAt !== null),
       drill: noted("drill") === "done",
     };

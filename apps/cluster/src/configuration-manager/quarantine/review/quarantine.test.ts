@@ -58,7 +58,7 @@ async function open(): Promise<Quarantine> {
     contract,
     applications: { contracts: [contract], contractOf: () => contract },
     staff: new Staff(),
-    storedData: {},
+    history: {},
     regulator,
   } as never);
   quarantine.open(await manager.database.readOpening());

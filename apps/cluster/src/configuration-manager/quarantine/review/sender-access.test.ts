@@ -26,7 +26,7 @@ async function causeFor(client: string, verifiers: readonly (string | null)[] = 
     database: { answering: async () => keys },
     clients: { keyRevokedAt: (name: string) => rotations[name] },
     applications: { contractOf: () => contract },
-    storedData: { history: { end, cursorAt: async () => "then", valuesAt } },
+    history: { end, cursorAt: async () => "then", valuesAt },
   };
   const [found] = await revokedAmong(parts as never, [{ requestId: "r", client, operation: "pay", at: new Date(100) }]);
   return found?.cause ?? "valid";

@@ -30,7 +30,7 @@ interface History {
 export interface SenderAccessParts extends BaseParts<"database"> {
   readonly clients: { keyRevokedAt(client: string): number | undefined };
   readonly applications: { readonly current: string; contractOf(version: string): ContractJson };
-  readonly storedData: { readonly history: History };
+  readonly history: History;
 }
 
 type Sent = Pick<QuarantineBrief, "requestId" | "client" | "operation" | "at">;
@@ -38,11 +38,11 @@ type Sent = Pick<QuarantineBrief, "requestId" | "client" | "operation" | "at">;
 /** In the order of `requests`. It fails if the answer cannot be read. */
 export async function revokedAmong(parts: SenderAccessParts, requests: readonly Sent[]): Promise<RevokedRequest[]> {
   if (requests.length === 0) return [];
-  const { database, clients, applications, storedData } = parts;
+  const { database, clients, applications, history } = parts;
   const contract = applications.contractOf(applications.current);
   const [keys, ofAccounts] = await Promise.all([
     database.answering((store) => store.clients.list()),
-    accountCauses(storedData.history, requests),
+    accountCauses(history, requests),
   ]);
   const causeOf = (id: string, { requestId, operation, at }: Sent): string | undefined => {
     const key = keys.find((each) => each.id === id);

@@ -61,7 +61,7 @@ function namesOver(stored: Record<string, object>, end = async () => "now"): Use
   const valuesAt = async (objects: readonly string[]) =>
     new Map(objects.map((object) => [object, { number: 1, bytes: JSON.stringify(stored[object] ?? null) }]));
   const history = { end, cursorAt: end, valuesAt };
-  return new UserNames({ contract, applications: { contracts: [contract] }, storedData: { history } } as never);
+  return new UserNames({ contract, applications: { contracts: [contract] }, history } as never);
 }
 
 test("a user's name comes from their own object or a membership, and never from a masked field", async () => {
