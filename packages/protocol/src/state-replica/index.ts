@@ -18,7 +18,7 @@ export {
   concernsGatherer,
   gathererSettings,
   type MissingHistory,
-  sentForGatherer,
+  isSentForGatherer,
   substituteRecord,
 } from "./joining/history.ts";
 export * from "./joining/state-snapshot.ts";

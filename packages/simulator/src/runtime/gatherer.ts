@@ -6,7 +6,7 @@ import {
   concernsGatherer,
   type MissingHistory,
   type SendEffect,
-  sentForGatherer,
+  isSentForGatherer,
   type StateReplica,
   substituteRecord,
 } from "@redoubt/protocol";
@@ -34,8 +34,7 @@ export class Gatherer {
     this.#replica = replica;
     this.#dependencies = dependencies;
     const send = (_from: Host, effect: SendEffect): void => {
-      const message = sentForGatherer(effect, replicaOf(replica).appliedThrough);
-      if (message) dependencies.send(replica, { ...effect, message } as SendEffect);
+      if (isSentForGatherer(effect.message)) dependencies.send(replica, effect);
     };
     const { createGatherer, isSameState: _, ...common } = plan;
     this.#create = (missing) =>

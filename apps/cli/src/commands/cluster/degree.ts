@@ -47,7 +47,7 @@ export function registerDegree(program: Command): void {
     for (const { component: name, change } of degrees)
       if (change?.state === "running" || change?.state === "failed")
         print(`${name}: change ${change.changeId} to ${change.wanted}, ${change.state}: ${change.detail}`);
-    for (const server of degrees.flatMap(({ down }) => down ?? []))
+    for (const server of degrees.flatMap(({ down }) => down))
       note(`${server} is down; if it will not come back, run: redoubt server replace ${server}`);
     for (const { component: name, recommended, faultsToleratedByDesign } of degrees)
       if (recommended && recommended.faults > faultsToleratedByDesign) note(`${name}: ${recommended.sentence}`);

@@ -2,7 +2,7 @@
 import { statfsSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
-import { concernsGatherer, type MissingHistory, sentForGatherer } from "@redoubt/protocol";
+import { concernsGatherer, type MissingHistory, isSentForGatherer } from "@redoubt/protocol";
 import type { AnyMessage, Component, ServerName, Slot } from "@redoubt/shared";
 import { confidentialDigests, mergedContract } from "../../acceptance-test-server/acceptance-testing.ts";
 import { tryOr } from "../../adapters/try-or.ts";
@@ -180,8 +180,7 @@ export class HistoryGathering {
     thread.on("message", (message: FromGatherer) => {
       if (message.kind === "progress") this.#slot = Math.max(this.#slot, message.slot);
       else if (message.kind === "send") {
-        const sent = sentForGatherer(message, this.#parts.replica().core.appliedThrough);
-        if (sent) this.#parts.basis.server.send(message.to, sent);
+        if (isSentForGatherer(message.message)) this.#parts.basis.server.send(message.to, message.message);
       } else {
         result = message;
         void thread.terminate();

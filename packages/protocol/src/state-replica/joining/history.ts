@@ -4,7 +4,7 @@
  * which then replaces the replica's. The result is an ordinary journal with the same identity and the same commitments.
  */
 import type { AnyMessage, Slot, StreamMessage } from "@redoubt/shared";
-import { put, type RecordNumber, type SendEffect, send } from "../../core.ts";
+import { put, type RecordNumber, send } from "../../core.ts";
 import { STREAM_SILENCE_MS } from "../../stream-silence.ts";
 import type { Replica, Step } from "../context.ts";
 import { skipRanges } from "../storage/snapshot.ts";
@@ -56,11 +56,9 @@ export const concernsGatherer = (message: AnyMessage): boolean =>
     ? message.isHistory === true
     : message.kind === "changes" || message.kind === "snapshotBytes";
 
-/** What the replica sends for its gatherer, which may only read. `after` keeps an older master's stream where it is. */
-export function sentForGatherer({ message }: SendEffect, after: Slot): AnyMessage | undefined {
-  if (message.kind === "follow") return { ...message, after };
-  return message.kind === "fetchChanges" || message.kind === "fetchSnapshotBytes" ? message : undefined;
-}
+/** Whether the replica passes this message of its gatherer on. The gatherer may only read. */
+export const isSentForGatherer = ({ kind }: AnyMessage): boolean =>
+  kind === "follow" || kind === "fetchChanges" || kind === "fetchSnapshotBytes";
 
 /** The record that stands in the gathered journal for one of the replica's, if that cannot be copied as it is. */
 export function substituteRecord(

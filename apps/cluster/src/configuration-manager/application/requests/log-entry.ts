@@ -16,8 +16,7 @@ export function toLogEntry(log: string, entry: Readonly<Record<string, unknown>>
     at: new Date(Number.isFinite(at) ? at : 0).toISOString(),
     outcome: outcomeOf(log, entry),
     summary: summaryOfEntry(log, entry),
-    // An older regulator reports no status for a quarantined request.
-    replyStatus: typeof entry.status === "number" ? entry.status : entry.hold ? 202 : entry.blamed ? 403 : null,
+    replyStatus: typeof entry.status === "number" ? entry.status : null,
   };
 }
 

@@ -56,8 +56,7 @@ export async function changeDegree(parts: DegreeRunParts, job: Job<Change>): Pro
     }
     for (const size of stagesOf(component, previous, wanted)) {
       if (size !== wanted && size < job.data.size) continue;
-      // Recorded first: the next manager must not place fewer servers than may already be members. One of an earlier
-      // release reads only the plan.
+      // Recorded first: the next manager must not place fewer servers than may already be members.
       if (wanted > previous)
         await database.persistently(({ degrees }) => degrees.changePlan(changeId, ["running"], { progress: { size } }));
       await job.save({ data: { ...job.data, size } });
