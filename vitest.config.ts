@@ -8,6 +8,7 @@ const MOCKING_TESTS = [
   "apps/cluster/src/traffic-regulator/end-users/gate.test.ts",
   "apps/console/src/server/first-administrator.test.ts",
 ];
+const WORKERS = "apps/cluster/src/workers/start/bundle-workers.ts";
 const ALL_TESTS = ["{apps,packages,examples,bench,tooling,e2e}/**/*.test.{ts,tsx}"];
 
 /** What takes minutes is run by `npm run test:full` alone, which sets REDOUBT_LONG_TESTS. Unit tests read every workspace package from its sources (the "source" export condition), so no build is needed first. */
@@ -17,7 +18,10 @@ export default defineConfig({
   test: {
     projects: [
       // Files of one worker share their modules, because loading them again for each file takes longer than most tests.
-      { extends: true, test: { name: "shared", include: ALL_TESTS, exclude: MOCKING_TESTS, isolate: false } },
+      {
+        extends: true,
+        test: { name: "shared", include: ALL_TESTS, exclude: MOCKING_TESTS, isolate: false, globalSetup: WORKERS },
+      },
       { extends: true, test: { name: "isolated", include: MOCKING_TESTS } },
     ],
     exclude: [

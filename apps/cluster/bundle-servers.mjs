@@ -11,6 +11,7 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { englishZod } from "./dist/applications/zod-locales.js";
 import { engineFlags } from "./dist/engine-flags.js";
+import bundleWorkers from "./dist/workers/start/bundle-workers.js";
 import { ownPlaces } from "./own-places.mjs";
 
 const folder = dirname(fileURLToPath(import.meta.url));
@@ -75,6 +76,7 @@ const bundle = (name, options) =>
 
 rmSync(outdir, { recursive: true, force: true });
 mkdirSync(outdir, { recursive: true });
+await bundleWorkers();
 await bundle("main.cjs", { entryPoints: [join(dist, "start", "main.js")] });
 await bundle("scrub-thread.cjs", { entryPoints: [join(dist, "state-replica", "scrub", "scrub-thread.js")] });
 await bundle("snapshot-thread.cjs", { entryPoints: [join(dist, "state-replica", "horizon", "snapshot-thread.js")] });

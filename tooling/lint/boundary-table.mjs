@@ -159,6 +159,7 @@ export const applicationLayers = [
   "test-kit/instrumentation",
   "test-kit/cluster",
   ".",
+  "compiler/migration",
   "compiler/versions",
   "compiler/review",
   "compiler/definition",

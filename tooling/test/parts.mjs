@@ -115,6 +115,7 @@ const sharingReleaseParts = [
     env: { E2E_RELEASE: "740c09da", E2E_UPGRADE: "running" },
   },
   { name: "upgrade-rolling", minutes: 16, e2e: "deployment/rolling-upgrade" },
+  { name: "upgrade-bundle", minutes: 20, lock: RELEASES, e2e: "deployment/stored-bundle" },
   { name: "upgrade-examples", minutes: 10, e2e: "deployment/examples" },
   { name: "upgrade-ff5652bd", minutes: 40, lock: RELEASES, e2e: "upgrade", env: { E2E_RELEASE: "ff5652bd" } },
   {

@@ -98,7 +98,7 @@ export { enforces, entangledObjects, rangeIndexesOf } from "./engine/constraints
 export { conflictRefusal, refusalProblem, refusalType } from "./engine/constraints/refusal-problem.ts";
 export { reportedConflict } from "./engine/constraints/reports.ts";
 export { callRequest, type CallRequest, isRepeatable, keyHeaderOf } from "./engine/effects/call-request.ts";
-export { emitterOf, withEffectsInOrder } from "./engine/effects/emitted.ts";
+export { emitterOf } from "./engine/effects/emitted.ts";
 export { readResponse, receiptOf } from "./engine/effects/from-providers.ts";
 export { derivedReadsOf, deriveRead, type ReadOutcome, type StoredRead } from "./engine/execution/derive-read.ts";
 export { needsHandler, type OperationRun } from "./engine/execution/handler-run.ts";
@@ -150,6 +150,7 @@ export { correlationOf, evaluateAccess, evaluateHome } from "./engine/scope/acce
 export { namedData } from "./engine/scope/named-data.ts";
 export { resolveScope } from "./engine/scope/scope.ts";
 export { compileContract } from "./compiler/definition/compile-contract.ts";
+export { migrateContract } from "./compiler/migration/migrate-contract.ts";
 export { isSchedulerOnly } from "./compiler/definition/compile-providers.ts";
 export { withPolicies } from "./compiler/definition/describe-policies.ts";
 export { withCounters } from "./compiler/review/counters.ts";
@@ -170,7 +171,6 @@ export {
   type StoredFindings,
   type StoredPart,
   storedTypes,
-  usesBuilds,
 } from "./compiler/versions/index-change.ts";
 export { type PastName, pastNames } from "./compiler/versions/past-names.ts";
 export { lostProtections, openings, openingsOfAbandoned } from "./compiler/versions/protections.ts";

@@ -1,6 +1,6 @@
 /**
  * Conflicts as an execution server reports them where testers cannot verify them (`failures.ts`): as an exceeded limit with
- * this text. Workers of earlier releases write the same.
+ * this text.
  */
 const PREFIX = "duplicate: ";
 

@@ -61,9 +61,8 @@ function derive(how: string | undefined, bytes: string | null = "[2,1]", operati
   );
 }
 
-test("only a bundle whose thread can compute them has derived reads", () => {
+test("the derived operations that only read are derived reads", () => {
   expect([...derivedReadsOf(application.contract)].sort()).toEqual(["other", "read"]);
-  expect(derivedReadsOf({ ...application.contract, derivesInTestThread: undefined }).size).toBe(0);
 });
 
 test("the reply is in its schema's form, and a refusal comes first", async () => {

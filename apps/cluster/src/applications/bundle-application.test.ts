@@ -1,11 +1,11 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { createHasher } from "../runtime/hasher.ts";
 import { bundleApplication } from "./bundle-application.ts";
-import { BUNDLE_FILES, loadApplication } from "./load-application.ts";
+import { BUNDLE_FILES, loadApplication, SERVED_FILES } from "./load-application.ts";
 import { serveContract } from "./served-contract.ts";
 
 const BANK = fileURLToPath(new URL("../../../../examples/bank", import.meta.url));
@@ -66,11 +66,15 @@ async function problemsOf(files: Parameters<typeof application>[0]): Promise<str
 }
 
 describe("the bank's bundle", () => {
-  test("holds contract, execution, acceptance and workers, and loads by its hash", async () => {
+  test("holds the application and its sources, and loads by its hash", async () => {
     const bundled = await bundleApplication(BANK, out);
     if (!bundled.ok) throw new Error(JSON.stringify(bundled.error));
     const loaded = loadApplication(bundled.value.directory);
     expect(loaded.hash).toBe(bundled.value.hash);
+    expect(readdirSync(loaded.directory).sort()).toEqual([...BUNDLE_FILES, "manifest.json"].sort());
+    const { files } = JSON.parse(readFileSync(join(loaded.directory, "sources.json"), "utf8"));
+    for (const name of ["contract.ts", "acceptance.ts", "execution.ts"])
+      expect(files[name]).toBe(readFileSync(join(BANK, name), "utf8"));
     expect(Object.keys(loaded.contract.operations)).toEqual([
       ...["balance", "deposit", "transfer", "write-check", "amalgamate", "statement", "import-statement"],
     ]);
@@ -115,6 +119,27 @@ describe("the bank's bundle", () => {
   });
 });
 
+test("the stored sources are the files in use, give the same bundle again, and show a changed package", async () => {
+  const sourcesWith = async (padding: number) => {
+    const helpers = {
+      "lib/step.ts": "export const STEP = 1;",
+      "seed.ts": "export const password = 'unused';",
+      "node_modules/pad/index.js": `globalThis.padding = ${padding};`,
+    };
+    const execution = `import "pad"; export { STEP } from "./lib/step.ts";${EXECUTION}`;
+    const bundled = await bundleApplication(application({ execution, helpers }), out);
+    if (!bundled.ok) throw new Error(JSON.stringify(bundled.error));
+    const sources = JSON.parse(readFileSync(join(bundled.value.directory, "sources.json"), "utf8"));
+    return { ...sources, hash: bundled.value.hash };
+  };
+  const [first, second] = [await sourcesWith(1), await sourcesWith(2)];
+  expect(Object.keys(first.files)).toEqual(["acceptance.ts", "contract.ts", "execution.ts", "lib/step.ts"]);
+  expect(second.files).toEqual(first.files);
+  expect(second.imported).not.toBe(first.imported);
+  const helpers = { ...first.files, "node_modules/pad/index.js": "globalThis.padding = 1;" };
+  expect(await bundleApplication(application({ helpers }), out)).toMatchObject({ value: { hash: first.hash } });
+});
+
 test("an application whose patterns have flags and needless escapes is bundled, and a regulator can serve it", async () => {
   const contract = CONTRACT.replace("name: z.string()", "name: z.string().regex(/^[a-z]\\-\\d$/i)");
   const bundled = await bundleApplication(application({ contract }), out);
@@ -153,6 +178,7 @@ describe("a helper file of trusted code", () => {
     expect(BUNDLE_FILES.filter((name) => first.files[name] !== second.files[name]).sort()).toEqual([
       "acceptance.mjs",
       "contract.json",
+      "sources.json",
     ]);
     expect(first.hash).not.toBe(second.hash);
   }, 30_000);
@@ -204,7 +230,7 @@ describe("a contract that imports execution.ts", () => {
     if (!outcome.ok) throw new Error(JSON.stringify(outcome.error));
     const read = (name: string) => readFileSync(join(outcome.value.directory, name), "utf8");
     for (const untrusted of ["globalThis.padding = 100", "value + by"])
-      expect(BUNDLE_FILES.filter((name) => read(name).includes(untrusted))).toEqual(["execution.mjs"]);
+      expect(SERVED_FILES.filter((name) => read(name).includes(untrusted))).toEqual(["execution.mjs"]);
     return { contract: read("contract.json"), warning: stderr.mock.calls.join() };
   }
 

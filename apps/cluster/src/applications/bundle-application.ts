@@ -7,20 +7,19 @@
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, realpath, rename, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { type ContractJson, type ContractProblem, problemLine } from "@redoubt/application/internal";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
 import { acceptanceCodeOf } from "./trusted-code/acceptance-code.ts";
 import { openBundle } from "./bundle-access.ts";
-import { bundleEntry } from "./bundle-entry.ts";
+import { bundleEntry, bundleWithGraph } from "./bundle-entry.ts";
+import { sourcesOf } from "./bundle-sources.ts";
 import { evaluateContract, evaluateExecution } from "./evaluate-contract.ts";
 import { withInvariantCode } from "./invariants/invariant-code.ts";
 import { keptStep } from "./kept-steps.ts";
 import type { ApplicationManifest, BundleFile, LoadedApplication } from "./load-application.ts";
 import { BUNDLE_FILES, bundleHash, sha256 } from "./load-application.ts";
-import { servingProblems } from "./served-contract.ts";
-import { withCacheReader, withLoader } from "./worker-loader.ts";
+import { servingProblems } from "./serving-problems.ts";
 
 export type BundleProblems = readonly ContractProblem[];
 
@@ -67,7 +66,7 @@ async function bundleInto(
 ): Promise<Result<Bundled, BundleProblems>> {
   const noHandlers = existsSync(join(source, "execution.ts")) ? undefined : "export default {};";
   const [execution, acceptance, own] = await Promise.all([
-    bundleEntry({ folder: source, entry: "execution.ts", contents: noHandlers, rules: "any", isMapped: true }),
+    bundleWithGraph({ folder: source, entry: "execution.ts", contents: noHandlers, rules: "any", isMapped: true }),
     bundleEntry({ folder: source, entry: "acceptance.ts", rules: "acceptance", isMapped: true }),
     bundleEntry({ folder: source, entry: "acceptance.ts", rules: "acceptance", withoutPackages: true }),
   ]);
@@ -76,51 +75,26 @@ async function bundleInto(
   if (!own.ok) return own;
   const evaluated = await evaluateContract(source, work);
   if (!evaluated.ok) return evaluated;
+  const { contract: compiled, graph } = evaluated.value;
   const contract = {
-    ...withInvariantCode(evaluated.value, acceptance.value),
-    version: version ?? evaluated.value.version,
-    derivesInTestThread: true,
-    buildsIndexes: true,
-    verifiesFailures: true,
-    acceptanceCode: acceptanceCodeOf(own.value, evaluated.value),
+    ...withInvariantCode(compiled, acceptance.value),
+    version: version ?? compiled.version,
+    acceptanceCode: acceptanceCodeOf(own.value, compiled),
   };
-  const unservable = await keptStep("serving", JSON.stringify(evaluated.value), () => servingProblems(contract));
+  const unservable = await keptStep("serving", JSON.stringify(compiled), () => servingProblems(contract));
   if (unservable.length > 0) return fail(unservable);
-  await writeFile(join(work, "execution.mjs"), execution.value);
+  await writeFile(join(work, "execution.mjs"), execution.value.code);
   const complete = await evaluateExecution(work, contract);
   if (!complete.ok) return complete;
   const contents: Record<BundleFile, string> = {
     "contract.json": JSON.stringify(complete.value),
-    "execution.mjs": execution.value,
+    "execution.mjs": execution.value.code,
     "acceptance.mjs": acceptance.value,
-    "execution-worker.mjs": withLoader(await workerCode("execution-worker-entry")),
-    "execution-watch.cjs": withCacheReader(await workerCode("watch/watch-entry", "cjs")),
-    "acceptance-worker.mjs": await workerCode("acceptance-worker-entry"),
+    "sources.json": await sourcesOf(source, [graph, execution.value.graph]),
   };
   for (const name of BUNDLE_FILES) await writeFile(join(work, name), contents[name]);
   const files = Object.fromEntries(BUNDLE_FILES.map((name) => [name, sha256(contents[name])]));
   return ok({ contract: complete.value, files: files as Record<BundleFile, string> });
-}
-
-/** Redoubt's workers, bundled with the application so that they need to read no other folder. */
-async function workerCode(name: string, format: "esm" | "cjs" = "esm"): Promise<string> {
-  const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
-  const folder = fileURLToPath(new URL("../workers", import.meta.url));
-  const code = await keptStep(
-    name,
-    "",
-    () =>
-      bundleEntry({
-        folder,
-        entry: `${name}.${extension}`,
-        rules: "any",
-        format,
-        isWorker: name !== "acceptance-worker-entry",
-      }),
-    ({ ok }) => ok,
-  );
-  if (!code.ok) throw new Error(`cannot bundle ${name}: ${code.error.map(({ message }) => message).join("; ")}`);
-  return code.value;
 }
 
 async function store(
@@ -133,7 +107,7 @@ async function store(
   const directory = join(await realpath(outDirectory), hash);
   if (!existsSync(join(directory, "manifest.json"))) {
     const { name, title, version } = contract;
-    const manifest: ApplicationManifest = { format: 1, name, title, version, hash, files: { ...files } };
+    const manifest: ApplicationManifest = { format: 2, name, title, version, hash, files: { ...files } };
     await writeFile(join(work, "manifest.json"), `${JSON.stringify(manifest, null, 2)}\n`);
     openBundle(work, outDirectory);
     await rename(work, directory).catch((error: NodeJS.ErrnoException) => {

@@ -30,12 +30,10 @@ export interface BundleEntry {
    * the application's own files, @redoubt/application and zod may be imported, and never a handler.
    */
   readonly rules: "any" | "contract" | "acceptance";
-  /** `cjs` for code that Node must preload; default: an ES module. */
+  /** Default: an ES module. */
   readonly format?: "esm" | "cjs";
   /** Append a source map without the sources' text, so that errors can name the author's file and line. */
   readonly isMapped?: boolean;
-  /** Redoubt's own code for an execution worker, which must start quickly. */
-  readonly isWorker?: boolean;
   /** Only the application's own code, for analysis. */
   readonly withoutPackages?: boolean;
 }
@@ -107,18 +105,16 @@ async function buildWith(
     conditions: ["source", "import"],
     sourcemap: entry.isMapped ? "inline" : false,
     sourcesContent: false,
-    ...(entry.isWorker && { minifyWhitespace: true, lineLimit: 200 }),
     legalComments: "none",
     logLevel: "silent",
     plugins: [
       ...(entry.rules !== "acceptance" ? [] : [foreignImports(entry.folder)]),
-      ...(entry.isWorker ? [directBuiltins, withoutJsonSchemas] : []),
       entry.withoutPackages ? externalPackages : platformPackages,
       ...plugins,
       ...(entry.rules === "contract" ? [] : [leanContract(entry.folder)]),
     ],
     // Packages in the CommonJS form call `require` for Node's modules; an ES module has none.
-    banner: entry.rules !== "acceptance" && !entry.isWorker ? { js: REQUIRE_BANNER } : {},
+    banner: entry.rules !== "acceptance" ? { js: REQUIRE_BANNER } : {},
   };
   // Any other plugin may hold what the sources were when it was made.
   if (!keepsSteps() || plugins.some((plugin) => plugin !== englishZod)) return build(options);
@@ -150,27 +146,6 @@ const foreignImports = (folder: string): Plugin => ({
 const externalPackages: Plugin = {
   name: "external-packages",
   setup: ({ onResolve }) => onResolve({ filter: ALLOWED_PACKAGES }, ({ path }) => ({ path, external: true })),
-};
-
-/** Importing one of Node's modules reads all its exports, which loads its lazy parts, such as Web Crypto. */
-const directBuiltins: Plugin = {
-  name: "direct-builtins",
-  setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^node:/ }, ({ path }) => ({ path, namespace: "builtin" }));
-    onLoad({ filter: /./, namespace: "builtin" }, ({ path }) => ({
-      contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});`,
-    }));
-  },
-};
-
-/** Only contracts of older releases lack rules, and their bundles have older workers. This function needs all of zod. */
-const withoutJsonSchemas: Plugin = {
-  name: "without-json-schemas",
-  setup({ onLoad }) {
-    onLoad({ filter: /zod[\\/]v4[\\/]classic[\\/]from-json-schema\.js$/ }, () => ({
-      contents: 'export function fromJSONSchema() { throw new Error("the contract has a schema without rules"); }',
-    }));
-  },
 };
 
 function buildProblems(error: unknown, file: string): ContractProblem[] {

@@ -15,7 +15,7 @@ import { APPLICATION_ENVIRONMENT } from "../env.ts";
 import { nodePermissionFlags } from "../runtime/permission-flags.ts";
 import { bundleWithGraph } from "./bundle-entry.ts";
 import { keptStep } from "./kept-steps.ts";
-import { helperFilesOf } from "./trusted-imports.ts";
+import { helperFilesOf, type ImportGraph } from "./trusted-imports.ts";
 
 const run = promisify(execFile);
 /** Evaluation needs half a second of CPU time, but a busy machine can take much longer. */
@@ -48,7 +48,7 @@ process.stdout.write("\\n" + JSON.stringify(answer) + "\\n", () => process.exit(
 export async function evaluateContract(
   folder: string,
   work: string,
-): Promise<Result<ContractJson, readonly ContractProblem[]>> {
+): Promise<Result<{ readonly contract: ContractJson; readonly graph: ImportGraph }, readonly ContractProblem[]>> {
   const entry = "evaluate-contract.ts";
   const bundled = await bundleWithGraph({ folder, entry, contents: EVALUATE_CONTRACT, rules: "contract" });
   if (!bundled.ok) return bundled;
@@ -57,7 +57,8 @@ export async function evaluateContract(
   if (warning !== undefined) process.stderr.write(`warning: ${warning}\n`);
   const anew = async () =>
     evaluateBundled(code, await sourceTextOf(folder, helperFilesOf(graph, "acceptance.ts")), work);
-  return keptStep(entry, code, anew, (result) => result.ok && !dependsOnSources(result.value));
+  const evaluated = await keptStep(entry, code, anew, (result) => result.ok && !dependsOnSources(result.value));
+  return evaluated.ok ? ok({ contract: evaluated.value, graph }) : evaluated;
 }
 
 const dependsOnSources = ({ objects }: ContractJson): boolean =>
@@ -131,7 +132,7 @@ async function evaluate(
   script: string,
   file: string,
 ): Promise<Result<string, readonly ContractProblem[]>> {
-  const flags = nodePermissionFlags(work);
+  const flags = nodePermissionFlags([work]);
   try {
     const options = {
       cwd: work,

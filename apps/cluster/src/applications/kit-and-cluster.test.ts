@@ -9,17 +9,13 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { ContractJson } from "@redoubt/application/internal";
 import { type ApplicationFiles, arbitraryOf, TestKit } from "@redoubt/application/test";
-import { canonicalJson, excessOf, type Verdict } from "@redoubt/shared";
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
-import { finishedInput, startOf } from "../execution-server/execution-values.ts";
-import { createHasher } from "../runtime/hasher.ts";
-import { createAcceptanceWorker, createExecutionPool } from "../workers/index.ts";
 import { bundleApplication } from "./bundle-application.ts";
 import { bundleEntry } from "./bundle-entry.ts";
 import { type GeneratedApplication, generatedApplication } from "./generated-application.test-support.ts";
 import type { LoadedApplication } from "./load-application.ts";
-import { serveContract } from "./served-contract.ts";
+import { ServedBundle } from "./served-bundle.test-support.ts";
 
 const SEEDS = [1, 2];
 const OPERATIONS = 18;
@@ -59,74 +55,13 @@ async function inKit(kit: TestKit, operation: string, input: unknown): Promise<E
 
 /** The cluster's processes that handle a request, in order, on the initial state. */
 function clusterOf(application: LoadedApplication) {
-  const { contract } = application;
-  const served = serveContract(application, createHasher());
-  const ends = new Map<string, (end: End) => void>();
-  const state = new Map(contract.genesis.map(({ object, value }) => [object, canonicalJson(value)]));
-  const inputs = new Map<string, Effect>();
-  const worker = createAcceptanceWorker({
-    application,
-    timeLimitMs: 20_000,
-    onVerdict: (id, verdict) => ends.get(id)?.(endOf(verdict)),
-  });
-  const pool = createExecutionPool({
-    application,
-    workers: 1,
-    handlers: {
-      onRead: (execution, object) => pool.provide(execution, object, JSON.parse(state.get(object) ?? "null")),
-      onFinished: (execution, output) => {
-        const effect = inputs.get(execution) as Effect;
-        const { reply, reads, writes } = finishedInput(contract, effect, output);
-        const replyText = `{"body":${reply.body},"status":${reply.status}}`;
-        const excess = excessOf({ input: effect.input, reply: replyText, writes });
-        const stored = {
-          ...effect,
-          reads: reads.map((object) => ({ object, bytes: state.get(object) ?? null })),
-          writes: writes.map(({ object, value }) => ({ object, before: state.get(object) ?? null, after: value })),
-          reply: replyText,
-        };
-        if (excess !== undefined) ends.get(execution)?.(`oversize: ${excess}`);
-        else worker.test(execution, stored);
-      },
-      onFailed: (execution, reason, detail) => ends.get(execution)?.(`${reason}: ${detail}`),
-    },
-  });
-  closing.push(async () => void (await Promise.all([worker.close(), pool.close()])));
-  let requests = 0;
-  return (operation: string, input: unknown): Promise<End> => {
-    const [problem] = served.validateValue(operation, input);
-    if (problem) return Promise.resolve(`input: ${problem.field}`);
-    const execution = `request-${++requests}`;
-    const effect = effectOf(application, execution, operation, input);
-    inputs.set(execution, effect);
-    return new Promise((resolve) => {
-      ends.set(execution, resolve);
-      pool.start({ ...startOf(contract, effect), deadlineMs: 20_000 });
-    });
+  const served = new ServedBundle(application);
+  closing.push(() => served.close());
+  return async (operation: string, input: unknown): Promise<End> => {
+    const { end, detail } = await served.attempt(operation, input);
+    return end === "pass" ? end : `${end}: ${detail}`;
   };
 }
-
-type Effect = ReturnType<typeof effectOf>;
-
-const effectOf = ({ hash }: LoadedApplication, execution: string, operation: string, input: unknown) => ({
-  kind: "execute" as const,
-  execution,
-  operation,
-  input: canonicalJson(input),
-  principal: "alice",
-  now: 1_000,
-  applicationVersion: hash,
-  seed: "5eed",
-  deadlineMs: 20_000,
-  disposable: false,
-  verifiesFailures: false,
-  provided: [],
-  attempt: 1,
-  requestId: "r" as never,
-});
-
-const endOf = (verdict: Verdict): End =>
-  verdict.kind === "pass" ? "pass" : `${verdict.kind === "fail" ? verdict.check : "unable"}: ${verdict.detail}`;
 
 /** Inputs that the schemas allow, and near misses. */
 function inputsOf(contract: ContractJson, { name, values }: GeneratedApplication["operations"][number], seed: number) {

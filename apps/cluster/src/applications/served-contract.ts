@@ -4,18 +4,14 @@
  */
 import {
   type ContractJson,
-  type ContractProblem,
   derivedReadsOf,
   indexLayoutOf,
   maskedInputNames,
   conflictRefusal,
   reportedConflict,
-  type JsonSchema,
   sealedInputProblems,
 } from "@redoubt/application/internal";
 import type { Hasher, RegulatedApplication, RegulatedOperation } from "@redoubt/protocol";
-import { LIMITS } from "@redoubt/shared";
-import { createHasher } from "../runtime/hasher.ts";
 import { createApplicationPort } from "./application-port.ts";
 import { inputFormsOf } from "./input-forms.ts";
 import type { LoadedApplication } from "./load-application.ts";
@@ -23,7 +19,6 @@ import { fieldsOf } from "./operation-fields.ts";
 import { openApiOf } from "./openapi/openapi.ts";
 import { ordinaryInputsOf } from "./ordinary-inputs.ts";
 import { RouteTable } from "./routes/route-table.ts";
-import { schemaCompiler } from "./schema-validators.ts";
 import { createValidators } from "./validators.ts";
 
 type ValidateValue = (operation: string, input: unknown) => ReturnType<RegulatedApplication["validate"]>;
@@ -42,8 +37,7 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
   const validators = createValidators(contract);
   const operations = new Map(
     Object.entries(contract.operations).map(([name, operation]): [string, RegulatedOperation] => {
-      const { allow, onQuarantine, holdMs, cpuMs } = operation;
-      const hold = onQuarantine === "hold" ? { holdMs: holdMs ?? LIMITS.defaultHoldMs } : {};
+      const { allow, holdMs, cpuMs } = operation;
       const fields = fieldsOf(contract, operation);
       return [
         name,
@@ -56,7 +50,7 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
           isDerived: operation.derived === true,
           ...(contract.withoutHandler?.includes(name) && { hasNoHandler: true }),
           ...(operation.spansClusters && { spansClusters: true }),
-          ...hold,
+          ...(holdMs === undefined ? {} : { holdMs }),
           ...(cpuMs === undefined ? {} : { cpuMs }),
         },
       ];
@@ -74,7 +68,7 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
     ...inputFormsOf(contract),
     operationOf,
     derivedReads: derivedReadsOf(contract),
-    verifiesFailures: contract.verifiesFailures === true,
+    verifiesFailures: true,
     reportedConflict: (report) => reportedConflict(contract, report),
     refusalFor: (operation, conflict) => conflictRefusal(contract, operation, conflict),
     indexLayout: indexLayoutOf(contract),
@@ -92,41 +86,3 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
   const routes = new RouteTable(contract);
   return { contract, regulated, validateValue, routes, openApi: openApiOf(contract) };
 }
-
-/** What would keep a server from starting with this contract, by operation. */
-export function servingProblems(contract: ContractJson): ContractProblem[] {
-  const problems: ContractProblem[] = [];
-  const compile = schemaCompiler();
-  for (const operation of Object.values(contract.operations)) {
-    const alone = { ...contract, operations: { [operation.name]: operation } };
-    try {
-      const { regulated, openApi } = serveContract({ contract: alone, hash: "" }, createHasher());
-      regulated.evaluateAccess(operation.name, "{}");
-      for (const schema of documentedSchemas(openApi)) compile(schema);
-    } catch (error) {
-      const message = `servers cannot load it: ${error instanceof Error ? error.message : String(error)}`;
-      problems.push({ where: `operation ${operation.name}`, field: "input", message });
-    }
-  }
-  return problems;
-}
-
-/** Schemas of inputs and replies as readers of the document find them. */
-function documentedSchemas(openApi: unknown): JsonSchema[] {
-  const { paths, components } = openApi as {
-    paths: Readonly<Record<string, { post?: { requestBody?: Body; responses: Readonly<Record<string, Body>> } }>>;
-    components: unknown;
-  };
-  return Object.values(paths).flatMap(({ post }) =>
-    post ? [post.requestBody, post.responses["200"]].flatMap((body) => schemaOf(body, components)) : [],
-  );
-}
-
-interface Body {
-  readonly content?: Readonly<Record<string, { readonly schema: JsonSchema }>>;
-}
-
-const schemaOf = (body: Body | undefined, components: unknown): JsonSchema[] => {
-  const schema = body?.content?.["application/json"]?.schema;
-  return schema ? [{ ...schema, components }] : [];
-};

@@ -4,9 +4,7 @@
  * a string, which could be a secret sent in the wrong field.
  */
 import type { ContractJson } from "@redoubt/application/internal";
-import { inputProblems, readersOf } from "@redoubt/application/internal";
-import type { SchemaValidator } from "./schema-validators.ts";
-import { schemaCompiler } from "./schema-validators.ts";
+import { inputProblems, operationOf, readersOf } from "@redoubt/application/internal";
 
 /** `field` is a JSON pointer into the input, "" for all of it. */
 export interface InputProblem {
@@ -25,21 +23,14 @@ export interface InputValidators {
 }
 
 export function createValidators(contract: ContractJson): InputValidators {
-  const validators = new Map<string, SchemaValidator>();
-  let compile: ReturnType<typeof schemaCompiler> | undefined;
-  for (const { name, input } of Object.values(contract.operations)) {
-    // Older bundles have no rules, only the JSON Schema.
-    const hasRules = readersOf(contract).input(name) !== undefined;
-    compile ??= hasRules ? undefined : schemaCompiler();
-    validators.set(name, (hasRules ? undefined : compile?.(input)) ?? (() => []));
-  }
+  // An invalid schema must fail here, and not at the first request.
+  for (const name of Object.keys(contract.operations)) readersOf(contract).input(name);
+  const has = (operation: string): boolean => operationOf(contract, operation) !== undefined;
   return {
-    has: (operation) => validators.has(operation),
+    has,
     validateInput(operation, input) {
-      const validate = validators.get(operation);
-      if (!validate) throw new Error(`no operation "${operation}"`);
-      const found = validate(input);
-      const problems = found.length > 0 ? found : inputProblems(contract, operation, input);
+      if (!has(operation)) throw new Error(`no operation "${operation}"`);
+      const problems = inputProblems(contract, operation, input);
       return problems.length > 0 ? { ok: false, problems } : { ok: true };
     },
   };

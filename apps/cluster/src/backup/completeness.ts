@@ -4,7 +4,7 @@
 import { decodeSegmentHeader, segmentFileName } from "../adapters/journal/segments/segment-format.ts";
 import { scanRecords } from "../adapters/journal/segments/segment-scan.ts";
 import { decodeHorizonFile, HORIZON_FILE, snapshotFileName } from "../adapters/journal/snapshot-files.ts";
-import { BUNDLE_FILES } from "../applications/load-application.ts";
+import { SERVED_FILES } from "../applications/load-application.ts";
 import { CHECKPOINT_FILE, SEGMENT_FILE } from "../archive/held-journal.ts";
 import { requiredKeys } from "../runtime/identity/keys.ts";
 import { type ExpectedJournal, type Inventory, names } from "./inventory.ts";
@@ -43,7 +43,7 @@ export function checkCompleteness(
   const required = [
     ...keys,
     ...applications.flatMap((hash) =>
-      ["manifest.json", ...BUNDLE_FILES].map((name) => `${names.applications}/${hash}/${name}`),
+      ["manifest.json", ...SERVED_FILES].map((name) => `${names.applications}/${hash}/${name}`),
     ),
   ];
   const fatal = required.filter((name) => !files.has(name)).map((name) => `${name} is missing`);

@@ -7,7 +7,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { STAGED_FILE } from "../adapters/certificates/staged-secrets.ts";
-import { BUNDLE_FILES, loadApplication } from "../applications/load-application.ts";
+import { BUNDLE_FILES, STORED_WORKERS, verifyBundle } from "../applications/load-application.ts";
 import type { ReadContent } from "../archive/archive-writer.ts";
 import { brokenLink, fileError, messageOf } from "../archive/file-errors.ts";
 import { type HeldFile, holdJournal, piecesOf, releaseFiles } from "../archive/held-journal.ts";
@@ -71,9 +71,10 @@ export class HeldFiles {
   addBundles(): void {
     const folder = join(this.#data, names.applications);
     try {
-      for (const hash of this.inventory.applications) loadApplication(join(folder, hash));
+      for (const hash of this.inventory.applications) verifyBundle(join(folder, hash));
+      // The release that stored a bundle's workers needs them, if this backup is taken in order to return to it.
       for (const hash of readdirSync(folder).filter((name) => BUNDLE.test(name)))
-        for (const file of ["manifest.json", ...BUNDLE_FILES])
+        for (const file of ["manifest.json", ...BUNDLE_FILES, ...STORED_WORKERS])
           if (existsSync(join(folder, hash, file))) this.#holdByPath(join(names.applications, hash, file));
     } catch (error) {
       throw fileError(error, "read", folder);

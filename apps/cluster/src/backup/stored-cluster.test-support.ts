@@ -42,7 +42,7 @@ export async function writeStoredCluster(data: string): Promise<void> {
   const files = Object.fromEntries(BUNDLE_FILES.map((name) => [name, sha256("{}")])) as Record<BundleFile, string>;
   const hash = bundleHash(files);
   for (const name of BUNDLE_FILES) put(data, `applications/${hash}/${name}`, "{}");
-  const manifest = { format: 1, name: "bank", title: "Bank", version: 1, hash, files };
+  const manifest = { format: 2, name: "bank", title: "Bank", version: 1, hash, files };
   put(data, `applications/${hash}/manifest.json`, JSON.stringify(manifest));
   for (const name of ["key.pem", "certificate.pem", "membership-key.pem", "membership-key.pem.pub"])
     put(data, `ca/${name}`, name);

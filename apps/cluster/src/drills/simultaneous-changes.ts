@@ -2,9 +2,9 @@
  * Drill F14 does three things at once: a rolling deployment, adding and removing two replicas, and rejuvenating every server except
  * the manager.
  */
-import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { BUNDLE_FILES, bundleHash, readManifest, sha256 } from "../applications/load-application.ts";
+import { loadApplication } from "../applications/load-application.ts";
+import { deriveBundle } from "../applications/packed-bundle.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { type DrillServer, type DrillStatus, isWhole, serversOf, until } from "./channel.ts";
 import type { FaultScene } from "./faults.ts";
@@ -18,23 +18,10 @@ const STEP_LIMIT_MS = 120_000;
 const all = (status: DrillStatus): DrillServer[] => status.nodes.flatMap(({ servers }) => servers);
 
 /** Writes a new application version with the same behaviour, which every server then has to load. */
-function installVersion(data: string, current: string): string {
+function installVersion(data: string, current: string): Promise<string> {
   const { applications } = dataLayout(data);
-  const folder = join(applications, `drill-${process.pid}`);
-  rmSync(folder, { recursive: true, force: true });
-  cpSync(join(applications, current), folder, { recursive: true });
-  const contractFile = join(folder, "contract.json");
-  const contract = JSON.parse(readFileSync(contractFile, "utf8")) as { version: number };
-  const version = contract.version + 1;
-  writeFileSync(contractFile, JSON.stringify({ ...contract, version }));
-  const digests = Object.fromEntries(BUNDLE_FILES.map((name) => [name, sha256(readFileSync(join(folder, name)))]));
-  const files = digests as ReturnType<typeof readManifest>["files"];
-  const hash = bundleHash(files);
-  writeFileSync(join(folder, "manifest.json"), JSON.stringify({ ...readManifest(folder), version, files, hash }));
-  // An earlier run may have left it.
-  rmSync(join(applications, hash), { recursive: true, force: true });
-  renameSync(folder, join(applications, hash));
-  return hash;
+  const { contract } = loadApplication(join(applications, current));
+  return deriveBundle(current, { ...contract, version: contract.version + 1 }, applications);
 }
 
 /** Resolves when the requested number of replicas is running and the change is complete. */
@@ -72,7 +59,7 @@ export const simultaneousChanges: FaultScene = {
     const replicas = serversOf(await channel.status(), COMPONENT).length;
     const at = Date.now();
     const current = String(await channel.order({ kind: "currentVersion" }));
-    const upgraded = channel.order({ kind: "deploy", hash: installVersion(data, current) });
+    const upgraded = channel.order({ kind: "deploy", hash: await installVersion(data, current) });
     const joined = wantReplicas(stage, replicas + JOINING);
     await channel.order({ kind: "renew", servers: before.map(({ name }) => name) });
     const everything = Promise.all([upgraded, joined, awaitNewProcesses(stage, before)]);

@@ -120,15 +120,7 @@ async function checkApplication(folder: string, applications: string, known: rea
   }
 }
 
-/**
- * Compares the code if possible, otherwise the name. Bundles from different Redoubt versions cannot be compared: they
- * contain that version's workers and follow its rules, so the same sources give different files.
- */
-function isSame(served: ApplicationManifest, asked: ApplicationManifest): boolean {
-  if (served.name !== asked.name) return false;
-  const ours = ["execution-worker.mjs", "execution-watch.cjs", "acceptance-worker.mjs"] as const;
-  if (ours.some((file) => served.files[file] !== asked.files[file])) return true;
-  return (["contract.json", "execution.mjs", "acceptance.mjs"] as const).every(
-    (file) => served.files[file] === asked.files[file],
-  );
-}
+/** The same sources give other code under another installation. A bundle that has no sources is compared by its name. */
+const isSame = (served: ApplicationManifest, asked: ApplicationManifest): boolean =>
+  served.name === asked.name &&
+  (served.format === 1 || asked.format === 1 || served.files["sources.json"] === asked.files["sources.json"]);

@@ -4,7 +4,8 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { succeeds } from "../adapters/try-or.ts";
-import { BUNDLE_FILES, loadApplication } from "../applications/load-application.ts";
+import { filesOf, loadApplication, readManifest } from "../applications/load-application.ts";
+import { migrateBundle } from "../applications/migration/migrate-bundle.ts";
 import { type Piece, piecesOf } from "../runtime/calls/file-operations.ts";
 import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
@@ -30,11 +31,14 @@ export async function fetchBundle(
   const draft = join(scratch, hash);
   rmSync(scratch, { recursive: true, force: true });
   mkdirSync(draft, { recursive: true, mode: 0o700 });
+  const fetch = (file: string): Promise<void> => {
+    const pieces = piecesOf(file, (offset) => read(file, offset), { bytesMax: BUNDLE_FILE_BYTES_MAX });
+    return writeFile(join(draft, file), pieces, { mode: 0o600, flush: true });
+  };
   try {
-    for (const file of ["manifest.json", ...BUNDLE_FILES]) {
-      const pieces = piecesOf(file, (offset) => read(file, offset), { bytesMax: BUNDLE_FILE_BYTES_MAX });
-      await writeFile(join(draft, file), pieces, { mode: 0o600, flush: true });
-    }
+    await fetch("manifest.json");
+    for (const file of filesOf(readManifest(draft))) await fetch(file);
+    migrateBundle(draft);
     loadApplication(draft);
     // Another agent of this folder may have been faster.
     if (hasBundle(applications, hash)) return;

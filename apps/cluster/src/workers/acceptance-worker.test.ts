@@ -1,5 +1,3 @@
-import { cpSync, renameSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import type { AcceptanceRecord, StoredRecord } from "@redoubt/application/internal";
 import { canonicalJson, type Verdict } from "@redoubt/shared";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
@@ -166,19 +164,4 @@ describe("a routine that misbehaves", () => {
     expect(await run(probe(1))).toMatchObject({ kind: "unable" });
     expect(await run(probe(1))).toMatchObject({ kind: "unable" });
   });
-});
-
-test("the thread of a first-release bundle, which sends only a ready string, still runs tests", async () => {
-  const directory = `${bank.directory}-of-the-first-release`;
-  cpSync(bank.directory, directory, { recursive: true });
-  renameSync(join(directory, "acceptance-worker.mjs"), join(directory, "later.mjs"));
-  const first = `
-    import { parentPort } from "node:worker_threads";
-    const post = parentPort.postMessage.bind(parentPort);
-    parentPort.postMessage = (message) => post("thread" in message ? "ready" : message);
-    await import("./later.mjs");`;
-  writeFileSync(join(directory, "acceptance-worker.mjs"), first);
-  const test = tester({ ...bank, directory });
-  const verdicts = await Promise.all([test(transfer(30, 30), { reply: "{" }), test(transfer(30, 30))]);
-  expect(verdicts).toMatchObject([{ kind: "fail", check: "malformed" }, { kind: "pass" }]);
 });

@@ -5,22 +5,20 @@
  */
 import { realpathSync } from "node:fs";
 import { Worker } from "node:worker_threads";
-import {
-  type AcceptanceOutcome,
-  type CheckFailure,
-  NOT_JSON,
-  type ReadOutcome,
-  type StoredRead,
-  type StoredRecord,
-  type Violation,
+import type {
+  AcceptanceOutcome,
+  CheckFailure,
+  ReadOutcome,
+  StoredRead,
+  StoredRecord,
+  Violation,
 } from "@redoubt/application/internal";
 import type { DerivedOutcome } from "@redoubt/protocol";
 import { READ_ENDED_THREAD, type Verdict } from "@redoubt/shared";
 import { threadWaitedMs } from "../adapters/supervisor/index.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
-import { LARGE_INPUT_LENGTH } from "../applications/parsing/parsed-inputs.ts";
-import { parsedRecordOf } from "../applications/parsing/parsed-objects.ts";
 import type { AcceptanceReady, AcceptanceWorkerData } from "./acceptance-worker-entry.ts";
+import { ACCEPTANCE_WORKER, WORKERS_FOLDER } from "./start/worker-programs.ts";
 import { type PostedTests, postedTest } from "./test-messages/posted-tests.ts";
 import { SentVersions } from "./test-messages/thread-versions.ts";
 
@@ -85,9 +83,8 @@ class AcceptanceThread implements AcceptanceWorker {
   readonly #progress = new Int32Array(new SharedArrayBuffer(4));
   #thread: Worker | undefined;
   #ready = false;
-  #readsInputText = false;
-  /** What the thread holds; undefined for that of an older bundle. */
-  #sent: SentVersions | undefined;
+  /** What the thread holds. */
+  #sent = new SentVersions();
   /** Its folder in /proc. */
   #threadFolder: string | undefined;
   #waiting: Test[] = [];
@@ -138,9 +135,10 @@ class AcceptanceThread implements AcceptanceWorker {
   }
 
   #start(): void {
-    const directory = realpathSync(this.#options.application.directory);
-    const workerData: AcceptanceWorkerData = { directory, progress: this.#progress.buffer as SharedArrayBuffer };
-    const thread = new Worker(`${directory}/acceptance-worker.mjs`, {
+    const { directory, contract } = this.#options.application;
+    const progress = this.#progress.buffer as SharedArrayBuffer;
+    const workerData: AcceptanceWorkerData = { directory: realpathSync(directory), contract, progress };
+    const thread = new Worker(`${WORKERS_FOLDER}/${ACCEPTANCE_WORKER}`, {
       workerData,
       env: {},
       execArgv: [],
@@ -157,15 +155,13 @@ class AcceptanceThread implements AcceptanceWorker {
       () => this.#died(thread, "the acceptance test's thread did not start in time"),
       START_LIMIT_MS,
     );
-    // Threads of bundles made by the first release send only the string "ready".
-    thread.on("message", (message: "ready" | AcceptanceReady | readonly AcceptanceOutcome[]) => {
+    thread.on("message", (message: AcceptanceReady | readonly AcceptanceOutcome[]) => {
       if (this.#thread !== thread) return;
       clearTimeout(this.#watch);
-      if (message === "ready" || "thread" in message) {
+      if ("thread" in message) {
         this.#ready = true;
-        this.#threadFolder = message === "ready" ? undefined : message.thread;
-        this.#readsInputText = message !== "ready" && message.readsInputText === true;
-        this.#sent = message !== "ready" && message.keepsVersions ? new SentVersions() : undefined;
+        this.#threadFolder = message.thread;
+        this.#sent = new SentVersions();
       } else this.#report(message);
       this.#handOver();
     });
@@ -180,7 +176,7 @@ class AcceptanceThread implements AcceptanceWorker {
     this.#testing = this.#waiting.slice(0, this.#options.batchMax ?? BATCH_MAX);
     this.#waiting = this.#waiting.slice(this.#testing.length);
     Atomics.store(this.#progress, 0, 0);
-    this.#thread?.postMessage(this.#sent ? this.#postedTests(this.#sent) : this.#parsedRecords());
+    this.#thread?.postMessage(this.#postedTests(this.#sent));
     this.#watchProgress(0, 0);
   }
 
@@ -191,20 +187,6 @@ class AcceptanceThread implements AcceptanceWorker {
       return scope ? { ...posted, ...scope } : posted;
     });
     return { tests, versions: sent.takeUpdate() };
-  }
-
-  /** For the thread of an older bundle. Changes that are not JSON fail here and leave the batch. */
-  #parsedRecords(): readonly unknown[] {
-    const { application, onVerdict } = this.#options;
-    const tests = this.#testing.map((test) => ({ test, record: parsedRecordOf(application.contract, test.stored) }));
-    this.#testing = tests.flatMap(({ test, record }) => (record ? test : []));
-    for (const { test, record } of tests) if (!record) onVerdict(test.id, failed(NOT_JSON));
-    return tests.flatMap(({ test: { stored }, record }) => {
-      if (!record) return [];
-      // Parsing a large input in the thread is several times cheaper than cloning it.
-      const isText = this.#readsInputText && stored.input.length >= LARGE_INPUT_LENGTH;
-      return isText ? { ...record, input: null, inputText: stored.input } : record;
-    });
   }
 
   /**

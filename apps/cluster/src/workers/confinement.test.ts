@@ -270,7 +270,7 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
       arguments: line,
       input,
     } = sandbox.command({
-      directory: folder,
+      folders: [folder],
       script,
       arguments: words,
       memoryMegabytes: 128,

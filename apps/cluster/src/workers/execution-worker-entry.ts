@@ -1,14 +1,13 @@
 /**
  * The untrusted process that runs an application's handlers. It has no keys, no environment and no files except its
- * bundle, and talks to its shell over one socket on descriptor 3. sandbox.ts describes how far the kernel enforces
+ * bundle and its own code, and talks to its shell over one socket on descriptor 3. sandbox.ts describes how far the kernel enforces
  * this.
  *
  * Many requests share its memory, so one malicious request can compromise later ones. That is why a suspect request
- * gets its own process, and why the whole server is discarded after a failed acceptance test. This file is bundled with
- * the application (bundle-application.ts).
+ * gets its own process, and why the whole server is discarded after a failed acceptance test.
  *
- * Arguments: the bundle's folder, the maximum bytes of a reply frame, and the maximum objects that one execution may
- * read or write.
+ * Arguments: the bundle's folder, the name of its contract's file, the maximum bytes of a reply frame, and the maximum
+ * objects that one execution may read or write.
  */
 import { readFileSync, writeSync } from "node:fs";
 import { Socket } from "node:net";
@@ -38,7 +37,7 @@ type StartFrame = Extract<ShellFrame, { kind: "start" }>;
 
 const SHELL_DESCRIPTOR = 3;
 const watch = takeWatch();
-const [directory = "", outputBytesMax = "0", objectsMax = "0"] = process.argv.slice(2);
+const [directory = "", contractFile = "", outputBytesMax = "0", objectsMax = "0"] = process.argv.slice(2);
 
 /** Values given to one execution, and the reads that wait for one. */
 interface RunningExecution {
@@ -59,7 +58,7 @@ function takeWatch(): WorkerWatch {
 }
 
 const running = new Map<string, RunningExecution>();
-const contract = JSON.parse(readFileSync(`${directory}/contract.json`, "utf8")) as ContractJson;
+const contract = JSON.parse(readFileSync(`${directory}/${contractFile}`, "utf8")) as ContractJson;
 const shell = new Socket({ fd: SHELL_DESCRIPTOR });
 const places = new SourcePlaces(directory);
 watch.listen((attempt) =>

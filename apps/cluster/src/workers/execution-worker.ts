@@ -8,7 +8,6 @@ import type { Socket } from "node:net";
 import { constants } from "node:os";
 import { LIMITS } from "@redoubt/shared";
 import type { LoadedApplication } from "../applications/load-application.ts";
-import { CACHE_DESCRIPTOR, READ_CACHE } from "../applications/worker-loader.ts";
 import { APPLICATION_ENVIRONMENT } from "../env.ts";
 import type { ControlGroup } from "./control-groups.ts";
 import type { ShellFrame, WorkerFrame } from "./execution-frames.ts";
@@ -18,6 +17,8 @@ import { processCpuMs } from "./process-cpu.ts";
 import type { Sandbox } from "./sandbox.ts";
 import { codeCacheOf } from "./start/code-cache.ts";
 import { StartPriority } from "./start/start-priority.ts";
+import { CACHE_DESCRIPTOR, READ_CACHE } from "./start/worker-loader.ts";
+import { EXECUTION_WATCH, EXECUTION_WORKER, WORKERS_FOLDER } from "./start/worker-programs.ts";
 
 export interface ExecutionWorkerOptions {
   readonly application: LoadedApplication;
@@ -66,12 +67,13 @@ interface SandboxedProcess {
 
 function spawnSandboxed(options: ExecutionWorkerOptions): SandboxedProcess {
   const directory = realpathSync(options.application.directory);
+  const { contractFile = "contract.json" } = options.application;
   const script = {
-    directory,
-    script: `${directory}/execution-worker.mjs`,
-    preload: `${directory}/execution-watch.cjs`,
+    folders: [directory, WORKERS_FOLDER],
+    script: `${WORKERS_FOLDER}/${EXECUTION_WORKER}`,
+    preload: `${WORKERS_FOLDER}/${EXECUTION_WATCH}`,
     threads: true,
-    arguments: [directory, String(options.outputBytesMax), String(LIMITS.versionsPerChangeMax)],
+    arguments: [directory, contractFile, String(options.outputBytesMax), String(LIMITS.versionsPerChangeMax)],
     memoryMegabytes: options.memoryMegabytes,
   };
   const cache = codeCacheOf(options.application, options.sandbox, script);

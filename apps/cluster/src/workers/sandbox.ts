@@ -41,12 +41,12 @@ export interface SandboxedCommand {
 }
 
 export interface SandboxedScript {
-  /** Folder the script may read, resolved; it holds the script. */
-  readonly directory: string;
+  /** The folders that the script may read, resolved; one of them holds it. */
+  readonly folders: readonly string[];
   readonly script: string;
   readonly arguments: readonly string[];
   readonly memoryMegabytes: number;
-  /** A CommonJS file of the folder that is loaded first, in the process and in each of its threads. */
+  /** A CommonJS file in those folders that is loaded first, in the process and in each of its threads. */
   readonly preload?: string;
   /** It may start threads, each confined as the process is. */
   readonly threads?: boolean;
@@ -164,7 +164,7 @@ function probeBubblewrap({ bubblewrap, prlimit }: SandboxPrograms, groups: strin
       permissionModel: true,
       controlGroup: groups !== null,
     } as const;
-    return sandboxOf(inForce, (script) => wrapping([script.directory]), limits, groups, cause);
+    return sandboxOf(inForce, (script) => wrapping(script.folders), limits, groups, cause);
   }
   return withAppArmorHint(cause ?? "");
 }
@@ -289,9 +289,9 @@ function limitWords(prlimit: string, memoryMegabytes: number, isOwnUser = false)
 }
 
 function nodeArguments(script: SandboxedScript): string[] {
-  const { directory, preload, threads, memoryMegabytes } = script;
+  const { folders, preload, threads, memoryMegabytes } = script;
   return [
-    ...nodePermissionFlags(directory, threads),
+    ...nodePermissionFlags(folders, threads),
     ...workerHeapFlags(memoryMegabytes),
     ...(preload === undefined ? [] : ["--require", preload]),
     script.script,
@@ -301,6 +301,6 @@ function nodeArguments(script: SandboxedScript): string[] {
 
 /** Starts Node.js as a worker is started. `node --version` would succeed without the built-in modules. */
 function failureOf({ outer, input }: Wrapping, limits: readonly string[] = []): string | undefined {
-  const flags = [...nodePermissionFlags("/nonexistent", true), `--max-old-space-size=${PROBE_MEGABYTES}`];
+  const flags = [...nodePermissionFlags(["/nonexistent"], true), `--max-old-space-size=${PROBE_MEGABYTES}`];
   return probeFailure([...outer, ...limits, process.execPath, ...flags, ...PROBE_ARGUMENTS], input);
 }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { z } from "zod";
 import { notesContract } from "../../traffic-regulator/http/routing/routes-contract.test-support.ts";
 import { openApiOf } from "./openapi.ts";
-import { servingProblems } from "../served-contract.ts";
+import { servingProblems } from "../serving-problems.ts";
 
 const contract = notesContract({
   users: { scheme: "Token" },

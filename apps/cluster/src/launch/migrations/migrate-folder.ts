@@ -1,6 +1,7 @@
 /** Brings a data folder to this version's format (docs/operate/upgrades.md#data-formats). */
 import { existsSync } from "node:fs";
 import { DATA_FORMAT } from "@redoubt/shared";
+import { migrateBundles } from "../../applications/migration/migrate-bundle.ts";
 import { syncFolder } from "../../archive/archive-writer.ts";
 import { RefusedError } from "../../runtime/command-errors.ts";
 import { readClusterFile, writeClusterFile } from "../../runtime/configuration/cluster-file.ts";
@@ -27,6 +28,8 @@ export const refuseNewerFolder = (data: string): void => refuseNewerFormat(forma
 export async function migrateFolder(data: string, print: (line: string) => void, steps = STEPS): Promise<void> {
   const from = formatOf(data);
   refuseNewerFormat(from);
+  // A backup of any format holds its bundles as they were deployed.
+  migrateBundles(dataLayout(data).applications, print);
   if (from === DATA_FORMAT) return;
   print(`migrating this data folder from format ${from} to ${DATA_FORMAT}`);
   for (const { change, run } of steps.filter(({ format }) => format > from)) {

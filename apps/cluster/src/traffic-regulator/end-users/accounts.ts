@@ -9,7 +9,6 @@ import {
   type LogoutInput,
   OMITTED_PASSWORD,
   type OperationContract,
-  operationOf,
   passwordPathOf,
   purposeOf,
   readCode,
@@ -127,7 +126,7 @@ export class Accounts {
       return this.#run({ ...call, request: { ...request, inputProblem } });
     }
     const claim = this.#claimOf(call, read.value);
-    // A bundle of an earlier release would reset the password, and a version without codes has not revoked them.
+    // A version without codes has not revoked them.
     if (claim && (await this.#parts.isDisabled(claim.user, request.address)))
       return refusalAnswer(call.contract, operation, INVALID_CODE);
     const known = claim ? { ...call, request: { ...request, endUser: { id: claim.user } } } : call;
@@ -202,8 +201,6 @@ export class Accounts {
   /** Replaces a weak verifier. The login does not wait for the write; if that fails, the next login tries again. */
   async #rehash(call: Call, id: string, previous: string, password: string): Promise<void> {
     const { keys, passwordCost } = this.#parts;
-    // Bundles of earlier releases lack the operation.
-    if (!operationOf(call.contract, REHASH_OPERATION)) return;
     const verifier = await strongerVerifier(keys(), password, previous, passwordCost);
     if (verifier === undefined) return;
     this.#submitBuiltIn(call, id, REHASH_OPERATION, { previous, verifier }).catch(() => undefined);

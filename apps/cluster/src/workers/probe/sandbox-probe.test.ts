@@ -38,7 +38,8 @@ test("a long cause does not make the description too long for a health report", 
 });
 
 test("a worker that does not start is reported with its cause, although no request waits for it", async () => {
-  writeFileSync(join(scratch.path, "execution-watch.cjs"), 'throw new RangeError("this host lacks something");');
+  writeFileSync(join(scratch.path, "execution.mjs"), 'throw new RangeError("this host lacks something");');
+  writeFileSync(join(scratch.path, "contract.json"), "{}");
   const [application, ignore] = [{ directory: scratch.path } as LoadedApplication, () => {}];
   const detail = await new Promise<string>((onStartFailed) => {
     const handlers = { onRead: ignore, onFinished: ignore, onFailed: ignore, onStartFailed };

@@ -4,10 +4,9 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
-import { LOADER_HEADING, MAKE_CACHE } from "../../applications/worker-loader.ts";
 import { APPLICATION_ENVIRONMENT } from "../../env.ts";
 import type { Sandbox, SandboxedScript } from "../sandbox.ts";
+import { MAKE_CACHE } from "./worker-loader.ts";
 
 /** Making the cache costs as much as a worker, so a server that needs only its first few does without. */
 const STARTS_MIN = 4;
@@ -29,10 +28,9 @@ export function codeCacheOf(application: object, sandbox: Sandbox, script: Sandb
 }
 
 async function compile(sandbox: Sandbox, script: SandboxedScript): Promise<Buffer | undefined> {
-  if (!(await readFile(script.script, "latin1")).startsWith(LOADER_HEADING)) return undefined;
   const { command, arguments: words, input } = sandbox.command({ ...script, arguments: [MAKE_CACHE] });
   const child = spawn(command, words, {
-    cwd: script.directory,
+    cwd: script.folders[0],
     env: APPLICATION_ENVIRONMENT,
     stdio: ["pipe", "pipe", "ignore"],
     detached: true,

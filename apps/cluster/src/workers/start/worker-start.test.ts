@@ -5,6 +5,7 @@ import type { LoadedApplication } from "../../applications/load-application.ts";
 import { startExecutionWorker } from "../execution-worker.ts";
 import { detectSandbox } from "../sandbox.ts";
 import { Bundles } from "../testing.ts";
+import { EXECUTION_WORKER, WORKERS_FOLDER } from "./worker-programs.ts";
 
 const bundles = new Bundles();
 let application: LoadedApplication;
@@ -35,7 +36,7 @@ function evaluate(code: string, of: LoadedApplication = application): Promise<un
 }
 
 test("a worker's code has zod's core, but builds no schema of Redoubt's", () => {
-  const code = readFileSync(join(application.directory, "execution-worker.mjs"), "utf8");
+  const code = readFileSync(join(WORKERS_FOLDER, EXECUTION_WORKER), "utf8");
   expect([code.includes("$ZodType"), code.includes('"ZodType')]).toEqual([true, false]);
 });
 

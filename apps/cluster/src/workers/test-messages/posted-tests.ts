@@ -11,7 +11,7 @@ export interface PostedTest extends Omit<StoredRecord, "reads" | "writes"> {
   readonly results?: StoredRead["results"];
   readonly policy?: StoredRead["policy"];
   readonly quotesValues?: boolean;
-  /** The host will look for leaks. Threads of older bundles ignore this, so all their writes are searched. */
+  /** The host will look for leaks. */
   readonly listsDetermined?: boolean;
 }
 

@@ -110,10 +110,8 @@ export function compileContract(written: ContractDefinition): Result<ContractJso
   const genesis = withIndexObjects(contract, first, reportIn("genesis"));
   const withUsers = compileUsers(definition, contract, reportIn);
   if (problems.length === 0) reportUnsatisfiable({ ...withUsers, genesis }, reportIn);
-  // The genesis is laid out without these choices, so that every release compiles the same initial pages.
-  const layout = Object.values(objects).some(({ indexes }) => indexes) ? { compactIndexes: true } : {};
   if (problems.length > 0) return fail(problems);
-  return ok(withUncounted({ ...withUsers, ...http, ...effects, ...layout, genesis, keepsUnknownFields: true }));
+  return ok(withUncounted({ ...withUsers, ...http, ...effects, genesis }));
 }
 
 /** Only built-in features may define or access what begins with `$`. */

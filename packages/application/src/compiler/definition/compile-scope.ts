@@ -6,9 +6,15 @@ import { fail, LIMITS, ok, type Result } from "@redoubt/shared";
 import type { AccessDefinition, OperationDefinition } from "../../authoring/define-contract.ts";
 import { collationOf } from "../../engine/indexes/collation.ts";
 import { orderPath } from "../../engine/indexes/index-entries.ts";
-import { countsRange, findIndex, isPaged } from "../../engine/indexes/query.ts";
+import { findIndex, isPaged } from "../../engine/indexes/query.ts";
 import { parseExpression } from "../../engine/scope/plan.ts";
-import type { AccessTemplate, JsonSchema, ObjectContract, QueryOrder } from "../../model/contract/contract-json.ts";
+import type {
+  AccessTemplate,
+  CollationName,
+  JsonSchema,
+  ObjectContract,
+  QueryOrder,
+} from "../../model/contract/contract-json.ts";
 import { alternativesOf } from "../../model/contract/http-contract.ts";
 import { typeOfObject } from "../../model/names/names.ts";
 import { parseTemplate, type PathStep } from "../../model/names/template.ts";
@@ -211,8 +217,7 @@ class EntryCompiler {
     this.#requireExisting(entry.mode);
     const orders = entry.orders && Object.fromEntries(choices);
     const query = { where, ...order, sort, orders, limit, offset, after, min, max, exclusive, count, sum };
-    const [whole, exactCount] = [!isPaged(query) || undefined, countsRange(query) || undefined];
-    return [{ query: { ...query, whole, exactCount } }, listOf(type.schema)];
+    return [{ query: { ...query, whole: !isPaged(query) || undefined } }, listOf(type.schema)];
   }
 
   /** Checks that the query can run in this order, whichever of its optional filters are present. */
@@ -236,11 +241,7 @@ class EntryCompiler {
       if (first === undefined) this.#report(`${key} needs an index with an order`);
       else if (this.#compared(key, bound, orderPath(first), type)?.isMany) this.#report(`${key} takes one value`);
     }
-    const collations = (order ?? []).map((field) => {
-      const found = objectField(type.schema, orderPath(field));
-      return found.ok ? collationOf(found.value.schema) : "plain";
-    });
-    return { order: order ?? [], collations };
+    return { order: order ?? [], collations: collationsOf(type, order ?? []) };
   }
 
   #checkSort({ sort, orders, order }: AccessDefinition): void {
@@ -269,7 +270,7 @@ class EntryCompiler {
     const truncate = entry.truncate || undefined;
     const whole = (limit ?? after ?? truncate) === undefined || undefined;
     const most = Number(limit ?? (whole ? LIMITS.queryRowsMax : LIMITS.queryRowsDefault));
-    return [{ distinct: { index, limit: most, exact: true, after, whole, truncate } }, listOf(schema)];
+    return [{ distinct: { index, limit: most, after, whole, truncate } }, listOf(schema)];
   }
 
   /** Lookups are read before the operation runs, so the fields that select them must be known by then. */
@@ -357,6 +358,12 @@ class EntryCompiler {
     return undefined;
   }
 }
+
+export const collationsOf = (type: ObjectContract, order: readonly string[]): CollationName[] =>
+  order.map((field) => {
+    const found = objectField(type.schema, orderPath(field));
+    return found.ok ? collationOf(found.value.schema) : "plain";
+  });
 
 const listOf = (items: JsonSchema): JsonSchema => ({ type: "array", items });
 

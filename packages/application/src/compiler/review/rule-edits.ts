@@ -19,13 +19,5 @@ export function ruleEdits({ objects, acceptanceCode }: ContractJson): ContractPr
         }
       : [],
   );
-  const hasRules = types.some(({ policy }) => Object.values(policy?.rules ?? {}).some((rule) => rule !== "all"));
-  const outdated = {
-    where: "acceptance.ts",
-    field: "$policies",
-    message:
-      "the release that bundled these rules lets a missing user match an empty field, and lets refusals reveal unreadable objects: raise the contract's version and deploy it again",
-  };
-  // A bundle carries its own copy of the code that checks its policies.
-  return [...asynchronous, ...moved, ...(hasRules && !acceptanceCode ? [outdated] : [])];
+  return [...asynchronous, ...moved];
 }

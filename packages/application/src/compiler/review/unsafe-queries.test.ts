@@ -64,9 +64,9 @@ test.each<[AccessDefinition[]]>([
   expect(editsOf(contractOf(access))).toBe("");
 });
 
-test("a bundle that cuts results without an error is reported", () => {
-  const contract = contractOf([{ query: "note", min: 0, count: true }, listed]);
-  const old = JSON.stringify(contract, (key, value) => (key === "whole" || key === "exactCount" ? undefined : value));
+test("a deployed query that stands for its first rows without saying so is reported", () => {
+  const contract = contractOf([listed]);
+  const cut = JSON.stringify(contract, (key, value) => (key === "whole" ? undefined : value));
   expect(editsOf(contract)).toBe("");
-  expect(editsOf(JSON.parse(old))).toMatch(/count stops at 10000.*beyond the first 100/);
+  expect(editsOf(JSON.parse(cut))).toMatch(/beyond the first 100/);
 });

@@ -1,6 +1,6 @@
 /** Finds the queries that can write more rows than their caller meant, or answer with a part as if it were the whole. */
 import { LIMITS } from "@redoubt/shared";
-import { countsRange, isPaged } from "../../engine/indexes/query.ts";
+import { isPaged } from "../../engine/indexes/query.ts";
 import { type Expression, planOf, type Step } from "../../engine/scope/plan.ts";
 import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { AccessTemplate, ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
@@ -67,8 +67,6 @@ function droppedFilter(operation: OperationContract, steps: readonly Step[], ste
 function cutResult({ query, distinct }: AccessTemplate): string | undefined {
   if (distinct && !(distinct.whole || distinct.truncate || distinct.after))
     return `distinct leaves out the values beyond the first ${distinct.limit}. Remove limit to get all or an error, add after: "{cursor}" to get pages, or add truncate: true if the first are enough`;
-  if (query && countsRange(query) && !query.exactCount)
-    return `its count stops at ${LIMITS.queryOffsetMax} without an error. Deploy the source again under a higher version`;
   if (query && !isPaged(query) && !query.whole)
     return `the query leaves out the rows beyond the first ${LIMITS.queryRowsDefault}. Deploy the source again under a higher version to get all or an error, or add limit: ${LIMITS.queryRowsDefault} if the first are enough`;
   return undefined;

@@ -165,12 +165,9 @@ export function storedProblems(stored: ObjectContract, reader: ObjectContract): 
 }
 
 /** Why a version cannot rewrite the objects of a later one without losing something; undefined if it can. */
-export function carryProblem(contract: ContractJson, older: ObjectContract, newer: ObjectContract): string | undefined {
+export function carryProblem(older: ObjectContract, newer: ObjectContract): string | undefined {
   const [field] = unknownFields(older, newer);
-  if (field === undefined) return undefined;
-  if (!contract.keepsUnknownFields)
-    return `it was bundled by a release that drops the field ${field}; deploy its source again under a higher version number`;
-  if (older.version === newer.version) return undefined;
+  if (field === undefined || older.version === newer.version) return undefined;
   // An object that has such a field stays in the later schema, so what the older version writes must fit that.
   const removed = unknownFields(newer, older).map((name) => `${name} is removed`);
   const narrowed = narrowings(older.schema, withoutFields(newer.schema, unknownFields(older, newer)));
@@ -205,7 +202,7 @@ function compareBack(before: ContractJson, after: ContractJson): ContractCompari
     if (!next || isSameSchema(object.schema, next.schema)) continue;
     const rest = object.version === next.version ? withoutAddedFields(object.schema, next.schema).rest : next.schema;
     const [first] = readableBy(object.schema, rest);
-    const problem = isReserved(object.type) ? undefined : carryProblem(before, object, next);
+    const problem = isReserved(object.type) ? undefined : carryProblem(object, next);
     if (first) unreadable.push(`${object.type}${first.path}: ${first.message}`);
     else if (problem) unreadable.push(`${object.type}: ${problem}`);
     const declared = declaredFields(next.schema);

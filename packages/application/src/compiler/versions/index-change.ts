@@ -170,10 +170,6 @@ function withIndexNames(
   return { ...operation, access };
 }
 
-/** Whether only workers that know of builds can serve this contract. */
-export const usesBuilds = ({ objects }: ContractJson): boolean =>
-  Object.values(objects).some(({ uniqueNames, recordedBuilds }) => uniqueNames ?? recordedBuilds);
-
 /** By type: equal in two versions only if each can use the values and indexes that the other maintains. */
 export const indexLayoutOf = ({ objects }: ContractJson): ReadonlyMap<string, string> =>
   new Map(

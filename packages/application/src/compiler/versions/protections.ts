@@ -87,7 +87,7 @@ const OF_OPERATION: Kinds<TestedOperation> = {
   guard: (from, to) => {
     const [guard, other] = [guardOf(from), guardOf(to)];
     const [digest, otherDigest] = [from.strength?.guard, to.strength?.guard];
-    // Bundles of earlier releases have no digest.
+    // A migrated contract may have no digest.
     const isKept = digest && otherDigest ? digest === otherDigest : guard === other;
     return guard === undefined || other === undefined || isKept ? [] : [lostRule("guard", guard, guard === other)];
   },

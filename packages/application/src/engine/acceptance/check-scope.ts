@@ -7,9 +7,9 @@ import type { CheckFailure } from "../../authoring/define-acceptance.ts";
 import { isIndexObject } from "../../model/names/names.ts";
 import { factsOfTicket } from "../../model/names/request-facts.ts";
 import { jsonEqual } from "../../model/values/json-values.ts";
+import { isNewEffect } from "../effects/emitted.ts";
 import { deriveIndexWrites, type IndexWrites } from "../constraints/index-writes.ts";
 import type { ReadObject } from "../indexes/object-reader.ts";
-import { BY_COUNT, type PageLayout } from "../indexes/page-layout.ts";
 import type { AcceptanceRecord, RecordedWrite } from "../records/record.ts";
 import { MAY, resolveScope, type Scope, type ScopedRequest } from "../scope/scope.ts";
 
@@ -30,15 +30,14 @@ export function checkScope(
   const denied = record.accesses?.find(({ granted }) => !granted);
   if (denied) return { check: "access-log", detail: `${name} asked for ${denied.object}, which it does not declare` };
   const own = record.writes.filter(({ object }) => !isIndexObject(object));
-  const wrongWrite = checkRights(request, scope, record.writes, own);
+  // Another version gives effects other positions, and so other keys. They are checked as effects, wherever they are.
+  const isMoved = (write: RecordedWrite): boolean => isNewEffect(write) && !scope.access.has(write.object);
+  const named = record.isPast && request.operation.effects ? own.filter((write) => !isMoved(write)) : own;
+  const wrongWrite = checkRights(request, scope, record.writes, named);
   if (wrongWrite) return wrongWrite;
   // A past change was verified with the indexes of its time, which may since have been rebuilt.
   if (record.isPast || record.isWanted) return scope;
-  const failureIn = (layout?: PageLayout): CheckFailure | undefined =>
-    checkIndexes(name, record, scope, own.length, deriveIndexWrites(request.contract, own, read, layout));
-  const failure = failureIn();
-  // During a rolling upgrade, an execution server of an older release splits pages by their count alone, and counts every group.
-  return failure && failureIn(BY_COUNT) ? failure : scope;
+  return checkIndexes(name, record, scope, own.length, deriveIndexWrites(request.contract, own, read)) ?? scope;
 }
 
 function checkIndexes(

@@ -27,7 +27,7 @@ export function checkSchemaVersions({ contract, stored: record }: TestedChange):
 }
 
 function carriedBy(contract: ContractJson, { object, before, beforeSchema, after }: RecordedWrite) {
-  const type = contract.keepsUnknownFields ? objectContractOf(contract, object) : undefined;
+  const type = objectContractOf(contract, object);
   if (!type || knownValue(contract, object, before) === before) return undefined;
   const stored = { schemaVersion: beforeSchema ?? type.version, value: before };
   return withCarriedFields(type, stored, knownValue(contract, object, after));

@@ -9,7 +9,6 @@ import { uniqueEntriesOf, type UniqueEntry } from "../../model/contract/unique-e
 import { keyOfObject, recordsPrefix } from "../../model/names/names.ts";
 import { IndexStore, type ObjectChange, updateIndex } from "../indexes/index-store.ts";
 import { LimitExceeded, ObjectReader, type ReadObject } from "../indexes/object-reader.ts";
-import { BY_COUNT, COMPACT, type PageLayout } from "../indexes/page-layout.ts";
 import { holderOf, type IndexRecord, recordsOf, storedEntry } from "../indexes/stored-names.ts";
 import { deriveBatchWrites } from "./build-writes.ts";
 import { moveRanges, rangeIndexesOf, type RangeMove } from "./ranges.ts";
@@ -49,10 +48,9 @@ export function deriveIndexWrites(
   contract: ContractJson,
   changes: readonly ObjectChange[],
   read: ReadObject,
-  layout: PageLayout = contract.compactIndexes ? COMPACT : BY_COUNT,
 ): IndexWrites {
   const reader = new ObjectReader(read);
-  const store = new IndexStore(reader, layout);
+  const store = new IndexStore(reader);
   try {
     const moves: UniqueMove[] = [];
     const ranges: RangeMove[] = [];

@@ -2,7 +2,6 @@
 import { type Entry, indexComparator } from "../indexes/index-entries.ts";
 import type { ObjectChange } from "../indexes/index-store.ts";
 import { IndexTree, type Page } from "../indexes/index-tree.ts";
-import { COMPACT } from "../indexes/page-layout.ts";
 import { claimRange, movedRanges, overlap, overlapReport, type RangeIndex } from "./ranges.ts";
 
 export class RangeHistory {
@@ -30,7 +29,7 @@ export class RangeHistory {
       if (kept === null) this.#pages.delete(name);
       else this.#pages.set(name, kept);
     };
-    this.#tree = new IndexTree({ get, set }, "", indexComparator(index), COMPACT);
+    this.#tree = new IndexTree({ get, set }, "", indexComparator(index));
   }
 
   /** Takes the writes of one change to objects of this type, and reports the first overlap that they create. */

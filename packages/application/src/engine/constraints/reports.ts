@@ -1,6 +1,5 @@
 /**
- * Conflicts as text. Execution servers report one in this form where testers cannot verify it: in a dry run, with a bundle of
- * an earlier release, or if its evidence does not fit into an entry.
+ * Conflicts as text. Execution servers report one in this form where testers cannot verify it: in a dry run, or if its evidence does not fit into an entry.
  */
 import { type Conflict, duplicateReport, type Failure, invariantReport, isDuplicate } from "@redoubt/shared";
 import type { CheckFailure } from "../../authoring/define-acceptance.ts";

@@ -5,7 +5,6 @@ import type { Effect } from "../../authoring/effect-types.ts";
 import type { ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
 import { EFFECT_LIMITS, type EffectContract } from "../../model/contract/effect-contract.ts";
 import { jsonBytes, OUTBOX_TYPE, PAYLOAD_TYPE } from "../../model/contract/outbox.ts";
-import { factsOfTicket } from "../../model/names/request-facts.ts";
 import { normalizedValue, valueProblem } from "../../model/schemas/contract-readers.ts";
 import { deserializeSchema, type ValueReader } from "../../model/schemas/deserialize-schema.ts";
 import { jsonEqual } from "../../model/values/json-values.ts";
@@ -13,8 +12,7 @@ import { plainJson } from "../../model/values/plain-json.ts";
 import type { JudgedChange } from "../records/built-in.ts";
 import type { OutboxEntry } from "../records/outbox-schemas.ts";
 import type { RecordedWrite } from "../records/record.ts";
-import { effectLabel, type Facts, LABELS, placedEffects } from "../records/recorded-effects.ts";
-import type { StoredRecord } from "../records/stored-record.ts";
+import { effectLabel, type Facts, placedEffects } from "../records/recorded-effects.ts";
 
 interface Emitting {
   readonly contract: ContractJson;
@@ -95,28 +93,7 @@ export function emitterOf(request: Emitting, facts: Facts): Emit {
 const isOfOutbox = ({ object }: Pick<RecordedWrite, "object">): boolean =>
   object.startsWith(`${OUTBOX_TYPE}/`) || object.startsWith(`${PAYLOAD_TYPE}/`);
 
-/**
- * A past change with its effects at the positions 0, 1, 2 and so on, in the order of emission. Bundles of 0.2.0 find effects
- * only there, and a version that allows fewer effects has no access to later positions. Tests do not see an effect's key.
- */
-export function withEffectsInOrder(record: StoredRecord): StoredRecord {
-  const created = record.writes.filter(({ object, before }) => before === null && object.startsWith(`${OUTBOX_TYPE}/`));
-  if (created.length === 0) return record;
-  const { id } = factsOfTicket(record);
-  const keys = created.map(({ object }) => object.slice(OUTBOX_TYPE.length + 1));
-  const own = keys.filter((key) => LABELS.some((label) => id(label) === key));
-  const reads = new Map(record.reads.map((read) => [read.object, read]));
-  const writes = record.writes.map((write) => {
-    const [type, key = ""] = write.object.split("/");
-    if (!isOfOutbox(write) || !own.includes(key)) return write;
-    const wanted = id(effectLabel(own.indexOf(key)));
-    if (wanted === key) return write;
-    reads.set(write.object, { object: write.object, bytes: null });
-    const after = type === OUTBOX_TYPE ? write.after.replace(key, wanted) : write.after;
-    return { ...write, object: `${type}/${wanted}`, after };
-  });
-  return { ...record, reads: [...reads.values()], writes };
-}
+export const isNewEffect = (write: RecordedWrite): boolean => write.before === null && isOfOutbox(write);
 
 /** What a change writes to the outbox is exactly what `view.effects` shows, and the contract allows all of it. */
 export function checkEffects({ contract, operation, record, view }: JudgedChange): CheckFailure | undefined {

@@ -35,9 +35,9 @@ export type ReadOutcome =
 const isDerivedRead = (operation: OperationContract | undefined): operation is OperationContract =>
   operation?.derived === true && operation.readOnly;
 
-/** The operations that replicas answer themselves. The test threads of older bundles cannot. */
-export function derivedReadsOf({ operations, derivesInTestThread }: ContractJson): ReadonlySet<string> {
-  const reads = derivesInTestThread ? Object.values(operations).filter(isDerivedRead) : [];
+/** The operations that replicas answer themselves. */
+export function derivedReadsOf({ operations }: ContractJson): ReadonlySet<string> {
+  const reads = Object.values(operations).filter(isDerivedRead);
   return new Set(reads.map(({ name }) => name));
 }
 

@@ -34,7 +34,7 @@ export function storedOutput(
     writes: writes.map(({ object, value }) => {
       const type = objectContractOf(contract, object);
       const normalized = value === null ? null : normalizedValue(type && readers.object(type.type), value);
-      const carried = type && contract.keepsUnknownFields ? carriedFrom(type, storedOf(object), normalized) : undefined;
+      const carried = type && carriedFrom(type, storedOf(object), normalized);
       const schemaVersion = carried?.schemaVersion ?? type?.version ?? FIRST_SCHEMA_VERSION;
       return { object, value: composeStored(schemaVersion, canonicalJson(carried?.value ?? normalized)) };
     }),

@@ -24,15 +24,15 @@ interface DistinctPage {
 export function runDistinct(
   reader: ObjectReader,
   type: ObjectContract,
-  { index, limit, whole, truncate, after: cursorField }: DistinctContract,
+  { index, limit, whole }: DistinctContract,
   after?: Scalar,
 ): DistinctPage | undefined {
   if (limit === 0) return { values: [], next: null };
   const field = type.indexes?.[index]?.by[0] ?? "";
   const schema = objectField(type.schema, field);
   const skipsNull = schema.ok && itemsOf(schema.value.schema) !== undefined;
-  // One more shows whether any remain. The workers of a bundle that has none of these options do not read it.
-  const wanted = limit + (whole || truncate || cursorField ? 1 : 0);
+  // One more shows whether any remain.
+  const wanted = limit + 1;
   const from = after === undefined ? undefined : prefixKey(after);
   const found = scanHolders(reader, treeName(type.type, index), { wanted, skipsNull, from });
   if (!found) return undefined;

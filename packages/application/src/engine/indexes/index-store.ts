@@ -7,7 +7,6 @@ import { type Entry, fieldValue, indexComparator, orderPath } from "./index-entr
 import { IndexTree, type PageStore } from "./index-tree.ts";
 import { entriesOf } from "./object-entries.ts";
 import { LimitExceeded, type ObjectReader } from "./object-reader.ts";
-import type { PageLayout } from "./page-layout.ts";
 
 /** Stored values; null: the object does not exist. */
 export interface ObjectChange {
@@ -20,14 +19,12 @@ export interface ObjectChange {
 const MISSING = Symbol("missing");
 
 export class IndexStore implements PageStore {
-  readonly layout: PageLayout;
   readonly #reader: ObjectReader;
   readonly #written = new Map<string, unknown>();
   readonly #counters = new Map<string, string>();
   readonly #trees = new Map<string, IndexTree>();
 
-  constructor(reader: ObjectReader, layout: PageLayout) {
-    this.layout = layout;
+  constructor(reader: ObjectReader) {
     this.#reader = reader;
   }
 
@@ -49,7 +46,7 @@ export class IndexStore implements PageStore {
   }
 
   treeOf(name: string, index: IndexContract): IndexTree {
-    const tree = this.#trees.get(name) ?? new IndexTree(this, name, indexComparator(index), this.layout);
+    const tree = this.#trees.get(name) ?? new IndexTree(this, name, indexComparator(index));
     this.#trees.set(name, tree);
     return tree;
   }
@@ -100,7 +97,7 @@ export function updateIndex(
   const update = (entry: Entry, isPresent: boolean, isKept: boolean): void => {
     if (isKept && !index.sum) return;
     if (!isKept) store.attempt(() => void tree.update(entry, isPresent));
-    if (index.uncounted && !store.layout.countsAll) return;
+    if (index.uncounted) return;
     store.attempt(() => {
       const counter = store.counterOf(type, name, entry.slice(0, index.by.length));
       const row = isPresent ? change.after : change.before;

@@ -4,7 +4,7 @@
  * compare the pages.
  */
 import type { CompareEntries, Entry } from "./index-entries.ts";
-import { INNER_SIZE_MAX, type PageLayout } from "./page-layout.ts";
+import { cutOf, INNER_SIZE_MAX, isOverfull, isUnderfull } from "./page-layout.ts";
 
 /** In an inner page, `children[i]` holds the entries from `entries[i - 1]` up to but excluding `entries[i]`. */
 export interface Page {
@@ -71,12 +71,10 @@ export class IndexTree {
   readonly #store: PageStore;
   readonly #name: string;
   readonly #compare: CompareEntries;
-  readonly #layout: PageLayout;
   /** A name that is built anew must be flattened and hashed anew for each lookup. */
   readonly #names = new Map<number, string>();
 
-  constructor(store: PageStore, name: string, compare: CompareEntries, layout: PageLayout) {
-    this.#layout = layout;
+  constructor(store: PageStore, name: string, compare: CompareEntries) {
     this.#store = store;
     this.#name = name;
     this.#compare = compare;
@@ -88,7 +86,7 @@ export class IndexTree {
     const root = this.#updated(before, entry, isPresent);
     if (!root) return false;
     const [onlyChild] = root.children?.length === 1 ? root.children : [];
-    if (this.#layout.isOverfull(root)) {
+    if (isOverfull(root)) {
       const [left, separator, right] = this.#splitNear(root, entry);
       const children = [this.#add(left), this.#add(right)];
       this.#save(ROOT, { entries: [separator], children, height: (root.height ?? 0) + 1 });
@@ -133,19 +131,19 @@ export class IndexTree {
     const child = this.#updated(before, entry, isPresent);
     if (!child) return undefined;
     if (child === before) return page;
-    if (this.#layout.isOverfull(child)) {
+    if (isOverfull(child)) {
       const [left, separator, right] = this.#splitNear(child, entry);
       this.#save(id, left);
       const withRight = children.toSpliced(at + 1, 0, this.#add(right));
       return { entries: entries.toSpliced(at, 0, separator), children: withRight, height };
     }
-    if (this.#layout.isUnderfull(child) && children.length > 1) return this.#merged(page, at, child);
+    if (isUnderfull(child) && children.length > 1) return this.#merged(page, at, child);
     this.#save(id, child);
     return page;
   }
 
   #splitNear(page: Page, entry: Entry): ReturnType<typeof split> {
-    return split(page, this.#layout.cutOf(page.entries.length, this.#positionAfter(page.entries, entry)));
+    return split(page, cutOf(page.entries.length, this.#positionAfter(page.entries, entry)));
   }
 
   /** The number of entries that do not follow `entry`. */
@@ -166,7 +164,7 @@ export class IndexTree {
     const left = first === at ? child : this.#load(leftId, height - 1);
     const right = first === at ? this.#load(rightId, height - 1) : child;
     const joined = join(left, entries[first] as Entry, right);
-    if (!this.#layout.isOverfull(joined)) {
+    if (!isOverfull(joined)) {
       this.#save(leftId, joined);
       this.#save(rightId, null);
       return { entries: entries.toSpliced(first, 1), children: children.toSpliced(first + 1, 1), height };

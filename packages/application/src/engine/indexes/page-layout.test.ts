@@ -7,7 +7,6 @@ import { sha256 } from "../../model/values/hashes.ts";
 import { checkScope } from "../acceptance/check-scope.ts";
 import { deriveIndexWrites } from "../constraints/index-writes.ts";
 import { resolveScope } from "../scope/scope.ts";
-import { BY_COUNT, COMPACT, type PageLayout } from "./page-layout.ts";
 
 const compiled = compileContract({
   name: "rows",
@@ -43,9 +42,9 @@ class Table {
   readonly read = (object: string): unknown => this.objects.get(object) ?? null;
 
   /** Returns the record that a tester would get. */
-  write(id: number, name: string | null, layout: PageLayout) {
+  write(id: number, name: string | null) {
     const own = { object: `row/${id}`, before: this.read(`row/${id}`), after: name === null ? null : { name } };
-    const derived = deriveIndexWrites(contract, [own], this.read, layout);
+    const derived = deriveIndexWrites(contract, [own], this.read);
     if (derived.kind === "failed") throw new Error(derived.detail);
     const reads = [own.object, ...derived.reads].map((object) => ({ object, value: this.read(object) }));
     const pages = derived.writes.map(({ object, value }) => ({ object, before: this.read(object), after: value }));
@@ -64,32 +63,29 @@ class Table {
 }
 
 test.each([scattered, ascending])(
-  "compact pages cost fewer bytes, and the deepest offset stays in reach (%#)",
+  "long entries cost few bytes, and the deepest offset stays in reach (%#)",
   (nameOf) => {
-    const filled = (layout: PageLayout, rows: number) => {
-      const table = new Table();
-      let bytes = 0;
-      for (let id = 0; id < rows; id++) {
-        const { writes } = table.write(id, nameOf(id), layout);
-        if (id < 1_000) bytes += JSON.stringify(writes.map(({ after }) => after)).length;
-      }
-      return { bytes, table };
-    };
-    const compact = filled(COMPACT, 10_500);
-    expect(compact.bytes / filled(BY_COUNT, 1_000).bytes).toBeLessThan(0.7);
-    const { rows, pages } = compact.table.list(10_000);
+    const table = new Table();
+    let bytes = 0;
+    for (let id = 0; id < 10_500; id++) {
+      const { writes } = table.write(id, nameOf(id));
+      if (id < 1_000) bytes += JSON.stringify(writes.map(({ after }) => after)).length;
+    }
+    // Pages that split by their count alone take more than 3 000 bytes for each write.
+    expect(bytes / 1_000).toBeLessThan(2_200);
+    const { rows, pages } = table.list(10_000);
     expect(rows).toHaveLength(500);
     expect(pages).toBeLessThan(1_250);
   },
 );
 
-test("a tree stays in order while versions with either layout write it", () => {
+test("a tree stays in order while its pages split and merge", () => {
   const table = new Table();
   const names = new Map<string, string>();
   for (let step = 0; step < 4_000; step++) {
     const id = (step * 7_919) % 499;
     const name = step % 1_000 < 600 ? scattered(step) : null;
-    table.write(id, name, step % 700 < 350 ? COMPACT : BY_COUNT);
+    table.write(id, name);
     if (name === null) names.delete(`row/${id}`);
     else names.set(`row/${id}`, name);
     if (step % 100 > 0) continue;
@@ -98,13 +94,20 @@ test("a tree stays in order while versions with either layout write it", () => {
   }
 });
 
-test("a tester accepts the pages of an older execution server, and no others", () => {
-  const failuresWith = (layout: PageLayout): number => {
-    const table = new Table();
-    const records = Array.from({ length: 100 }, (_, id) => table.write(id, scattered(id), layout));
-    const request = { contract, operation: operation("put") };
-    return records.filter((record) => "check" in checkScope({ ...request, input: record.input }, record)).length;
-  };
-  expect([COMPACT, BY_COUNT].map(failuresWith)).toEqual([0, 0]);
-  expect(failuresWith({ ...COMPACT, cutOf: () => 6 })).toBeGreaterThan(0);
+test("a tester accepts only the pages that it derives itself", () => {
+  const table = new Table();
+  const records = Array.from({ length: 17 }, (_, id) => table.write(id, ascending(id)));
+  const check = (record: (typeof records)[number]) =>
+    checkScope({ contract, operation: operation("put"), input: record.input }, record);
+  expect(records.filter((record) => "check" in check(record))).toEqual([]);
+  // The last write splits the root. A server that keeps it in one piece has the same entries.
+  const split = records.at(-1) as (typeof records)[number];
+  const [own, ...pages] = split.writes;
+  const isRoot = ({ before }: (typeof pages)[number]): boolean => before !== null;
+  const entries = pages.flatMap((page) =>
+    isRoot(page) ? [] : ((page.after as { entries?: unknown[] }).entries ?? []),
+  );
+  expect(entries).toHaveLength(17);
+  const whole = pages.filter(isRoot).map((root) => ({ ...root, after: { entries } }));
+  expect(check({ ...split, writes: [own, ...whole] as typeof split.writes })).toMatchObject({ check: "index" });
 });

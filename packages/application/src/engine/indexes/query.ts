@@ -7,11 +7,10 @@ import type {
   QueryContract,
   Scalar,
 } from "../../model/contract/contract-json.ts";
-import { countName, treeName } from "../../model/names/names.ts";
+import { countName } from "../../model/names/names.ts";
 import { encodeCursor, restoredCursor, shortened } from "./cursor.ts";
 import { countIn, sumsOf } from "./group-totals.ts";
 import { type Entry, groupValue, isDescending, scalarOf } from "./index-entries.ts";
-import { legacyRows, type Rows } from "./legacy-scan.ts";
 import { LimitExceeded, type ObjectReader } from "./object-reader.ts";
 import { type Position, positionOf, type SortedRange, SortedScan } from "./sorted-scan.ts";
 import { recordsOf } from "./stored-names.ts";
@@ -26,14 +25,19 @@ export interface Query extends Paging {
   /** By field: the values it may have. */
   readonly where: ReadonlyMap<string, readonly unknown[]>;
   readonly order: readonly string[];
-  readonly collations: readonly CollationName[] | undefined;
+  readonly collations: readonly CollationName[];
   /** Bounds of the first order field. */
   readonly min: unknown;
   readonly max: unknown;
   readonly exclusive?: QueryContract["exclusive"];
   readonly count: boolean;
-  readonly exactCount?: boolean | undefined;
   readonly sum?: readonly string[] | undefined;
+}
+
+/** The rows that match a query. Both methods return undefined when objects are missing. */
+interface Rows {
+  page(): Pick<QueryPage, "keys" | "next"> | undefined;
+  count(most: number): number | undefined;
 }
 
 export interface QueryPage {
@@ -48,7 +52,7 @@ export const isPaged = ({ limit, offset, after, count, sum }: QueryContract): bo
   count === true || (limit ?? offset ?? after ?? sum) !== undefined;
 
 /** Such a count is not stored, so it reads the index. */
-export const countsRange = ({ count, min, max }: Partial<Pick<Query, "count" | "min" | "max">>): boolean =>
+const countsRange = ({ count, min, max }: Partial<Pick<Query, "count" | "min" | "max">>): boolean =>
   count === true && (min !== undefined || max !== undefined);
 
 /** The first index that is grouped by exactly these fields, has this order, or any if none is given, and keeps these sums. */
@@ -75,12 +79,11 @@ export function runQuery(reader: ObjectReader, type: ObjectContract, query: Quer
   const [name, index] = found;
   const groups = groupsOf(index, query);
   const { collations } = query;
-  const rows = collations
-    ? sortedRows(reader, { type: type.type, records: recordsOf(type, name), name, index, collations, groups }, query)
-    : legacyRows(reader, treeName(type.type, name), index, groups, query);
+  const source = { type: type.type, records: recordsOf(type, name), name, index, collations, groups };
+  const rows = sortedRows(reader, source, query);
   const page = rows.page();
   if (countsRange(query)) {
-    const count = rows.count(LIMITS.queryOffsetMax + (query.exactCount ? 1 : 0));
+    const count = rows.count(LIMITS.queryOffsetMax + 1);
     if (count !== undefined && count > LIMITS.queryOffsetMax)
       throw new LimitExceeded(`a count within bounds covers more than ${LIMITS.queryOffsetMax} ${type.type} objects`);
     return page && count !== undefined ? { ...page, count } : undefined;

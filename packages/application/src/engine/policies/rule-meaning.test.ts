@@ -4,7 +4,6 @@ import { z } from "zod";
 import { defineContract } from "../../authoring/define-contract.ts";
 import type { PolicyViewOf } from "../../authoring/policy-types.ts";
 import { compileContract } from "../../compiler/definition/compile-contract.ts";
-import { withPolicies } from "../../compiler/definition/describe-policies.ts";
 import { requiredEdits } from "../../compiler/review/required-edits.ts";
 import { checkUpgrades } from "../../compiler/versions/check-upgrades.ts";
 import { compareContracts } from "../../compiler/versions/compatibility.ts";
@@ -210,16 +209,5 @@ describe("an upgrade of a field that a lookup uses", () => {
     expect(compareContracts(compiled(1, { folder }), next).problems).toMatchObject([
       { where: "object folder", field: "lookups", message: expect.stringContaining('may lack "org"') },
     ]);
-  });
-
-  test("rules that an earlier release bundled must be deployed again", () => {
-    const bundled = withPolicies(compiled(1), {
-      byType: { note: { read: ({ user }) => user !== undefined } },
-      across: {},
-      effects: {},
-    });
-    const fieldsOf = (contract: ContractJson) => requiredEdits(contract).map(({ field }) => field);
-    expect(fieldsOf(bundled)).toContain("$policies");
-    expect(fieldsOf({ ...bundled, acceptanceCode: { asynchronous: [] } })).not.toContain("$policies");
   });
 });

@@ -114,8 +114,7 @@ function reachOf({ entry, type, template, isStatic, hasLookups }: Step): Reach[]
   const isWrite = entry.mode !== "read";
   const indexes = maintainedPrefixesOf(type);
   const reach: Reach[] = [];
-  if (!isStatic && (!entry.distinct || entry.distinct.exact))
-    reach.push({ object: `${type.type}/`, mode: isWrite ? "write" : "read", prefix: "query" });
+  if (!isStatic) reach.push({ object: `${type.type}/`, mode: isWrite ? "write" : "read", prefix: "query" });
   for (const object of indexes) {
     if (isWrite) reach.push({ object, mode: "write", prefix: "index" });
     else if (!template && !isStatic) reach.push({ object, mode: "read", prefix: "query" });

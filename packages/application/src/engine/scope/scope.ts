@@ -11,7 +11,7 @@ import type {
   QueryOrder,
   Scalar,
 } from "../../model/contract/contract-json.ts";
-import { escapeKey, treeName } from "../../model/names/names.ts";
+import { escapeKey } from "../../model/names/names.ts";
 import { fieldsOf, namesFrom, valuesAt } from "../../model/names/paths.ts";
 import { type RequestFacts, ticketValues } from "../../model/names/request-facts.ts";
 import { describe, type FieldProblem, type PathStep, type Template } from "../../model/names/template.ts";
@@ -19,7 +19,6 @@ import { type DataFailure, failureOf } from "../constraints/index-writes.ts";
 import { decodeCursor } from "../indexes/cursor.ts";
 import { runDistinct } from "../indexes/distinct.ts";
 import type { Entry } from "../indexes/index-entries.ts";
-import { scanDistinct } from "../indexes/legacy-scan.ts";
 import { LimitExceeded, ObjectReader, type ReadObject } from "../indexes/object-reader.ts";
 import type { QueryCache } from "../indexes/query-cache.ts";
 import { type Paging, runQuery } from "../indexes/query.ts";
@@ -186,18 +185,15 @@ class Resolver {
     if (template) return this.#objects(step, template);
     if (entry.listed) return listedIn(this.#input, step);
     if (entry.distinct) {
-      const { index, limit, exact } = entry.distinct;
       this.#policy?.addTotal(step, []);
-      const found = exact
-        ? runDistinct(reader, type, entry.distinct, this.#cursor(step, 1)?.[0])
-        : { values: scanDistinct(reader, treeName(type.type, index), limit), next: null };
-      return found?.values ? { kind: "values", values: found.values, next: found.next } : "pending";
+      const found = runDistinct(reader, type, entry.distinct, this.#cursor(step, 1)?.[0]);
+      return found ? { kind: "values", values: found.values, next: found.next } : "pending";
     }
     const where = new Map<string, readonly unknown[]>();
     for (const [field, expression] of step.where) {
       const values = this.#select(expression);
       // As in a join, a null that is stored in one object does not refer to the nulls of others.
-      const skipsNull = entry.query?.collations && this.#named.has(stepsOf(expression)[0]?.name ?? "");
+      const skipsNull = entry.query && this.#named.has(stepsOf(expression)[0]?.name ?? "");
       if (isKnown(values)) where.set(field, skipsNull ? values.filter((value) => value !== null) : values);
       // A query drops a filter whose input is absent.
       else if (values === "pending" || entry.find) return values;
@@ -216,11 +212,11 @@ class Resolver {
     const bounds = [this.#select(step.expressions.min), this.#select(step.expressions.max)];
     if (bounds.includes("pending")) return "pending";
     const [min, max] = bounds.map((bound) => (isKnown(bound) ? (bound[0] ?? undefined) : undefined));
-    const { count = false, sum, exclusive, whole, exactCount } = step.entry.query ?? {};
+    const { count = false, sum, exclusive, whole } = step.entry.query ?? {};
     const { order, collations } = this.#order(step);
     // Only an absent input drops a bound. One that is null, or refers to nothing, matches nothing.
-    if (collations && bounds.some((bound) => isKnown(bound) && (bound[0] ?? null) === null)) return emptyResult(step);
-    const query = { ...this.#paging(step), where, order, collations, min, max, exclusive, count, exactCount, sum };
+    if (bounds.some((bound) => isKnown(bound) && (bound[0] ?? null) === null)) return emptyResult(step);
+    const query = { ...this.#paging(step), where, order, collations, min, max, exclusive, count, sum };
     const run = (): PageResult | undefined => {
       const page = runQuery(reader, step.type, query);
       if (whole && page?.next)
@@ -255,7 +251,7 @@ class Resolver {
 
   #order({ entry: { query }, expressions }: Step): QueryOrder {
     const name = query?.orders && (this.#single(expressions.sort) as string | undefined);
-    if (name === undefined || !query?.orders) return query ?? { order: [] };
+    if (name === undefined || !query?.orders) return query ?? { order: [], collations: [] };
     if (Object.hasOwn(query.orders, name)) return query.orders[name] as QueryOrder;
     throw new InvalidInput(stepsOf(expressions.sort), `one of ${Object.keys(query.orders).join(", ")}`, name);
   }

@@ -146,16 +146,6 @@ describe("null", () => {
     expect((await ask(kitWith(rows, other, { query: "row", order: ["due"], max: "{other.due}" }))).found).toEqual([]);
     expect((await ask(kitWith(rows, other, { query: "row", where: { due: "{other.due}" } }))).found).toEqual([]);
   });
-
-  test("stays below a maximum for a bundle without collations, as its own workers compute it", () => {
-    const kit = kitWith(rows, { query: "row", order: ["due"], max: 5 });
-    const contract = JSON.parse(
-      JSON.stringify(kit.contract, (key, value) => (key === "collations" ? undefined : value)),
-    );
-    const request = { contract, operation: contract.operations.ask as OperationContract, input: {} };
-    const scope = resolveScope(request, factsOfTicket({ principal: "", now: 0, seed: "" }), (name) => kit.value(name));
-    expect(scope.kind === "scope" && [...scope.access.keys()]).toEqual(["row/never", "row/unset", "row/expired"]);
-  });
 });
 
 describe("long titles", () => {

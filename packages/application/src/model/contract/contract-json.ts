@@ -36,14 +36,12 @@ export interface DistinctContract {
   readonly whole?: true;
   /** The author wants only the first values. */
   readonly truncate?: true;
-  /** Absent in older bundles, which return index keys (engine/indexes/legacy-scan.ts). */
-  readonly exact?: true;
 }
 
 export interface QueryOrder {
   readonly order: readonly string[];
-  /** One for each `order` field. Absent in older bundles, which compare index keys (engine/indexes/legacy-scan.ts). */
-  readonly collations?: readonly CollationName[];
+  /** One for each `order` field. */
+  readonly collations: readonly CollationName[];
 }
 
 export interface QueryContract extends QueryOrder {
@@ -62,8 +60,6 @@ export interface QueryContract extends QueryOrder {
   readonly count?: boolean;
   /** It asks for no page, so it gets all rows or fails. */
   readonly whole?: true;
-  /** A count within bounds fails at its limit. Absent in older bundles, whose workers stop counting there. */
-  readonly exactCount?: true;
 }
 
 /** Objects with equal `by` fields form a group, sorted by the `order` fields (`-field`: descending) and then by key. */
@@ -119,7 +115,7 @@ export interface OperationContract {
   readonly description: string;
   readonly input: JsonSchema;
   readonly output: JsonSchema;
-  /** Validation rules for inputs and replies; absent in older bundles. */
+  /** Validation rules for inputs and replies. Absent only while the compiler reports an invalid schema. */
   readonly rules?: { readonly input: SerializedSchema; readonly output: SerializedSchema };
   readonly access: readonly AccessTemplate[];
   /** Its access list is more than templates over the input: engine/scope/scope.ts evaluates it, and all of it is read. */
@@ -137,7 +133,7 @@ export interface OperationContract {
   /** CPU time of one request with all its threads; absent: one and a half times its deadline. */
   readonly cpuMs?: number;
   readonly onQuarantine: "reject" | "hold";
-  /** With `hold`: the hold time in milliseconds. Absent in older bundles, which use `LIMITS.defaultHoldMs`. */
+  /** With `hold`: the hold time in milliseconds. */
   readonly holdMs?: number;
   /** The roles that may call it; empty allows any client with a key. */
   readonly allow: readonly string[];
@@ -181,7 +177,7 @@ export interface ObjectContract extends InvariantsContract {
   /** The part of the key that is hashed to an object cluster; objects with equal parts are co-located. */
   readonly correlation: string;
   readonly schema: JsonSchema;
-  /** Validation rules for values; absent in older bundles. */
+  /** Validation rules for values. Absent only while the compiler reports an invalid schema. */
   readonly rules?: SerializedSchema;
   readonly confidential: readonly ConfidentialField[];
   /** Fields that are masked for operators, and not searched for. */
@@ -247,18 +243,8 @@ export interface ContractJson {
   /** By effect name; absent in a contract without effects. */
   readonly effects?: Readonly<Record<string, EffectContract>>;
   readonly genesis: readonly GenesisObject[];
-  /** Index pages split by the length of their entries too (`engine/indexes/page-layout.ts`). Absent in older bundles. */
-  readonly compactIndexes?: boolean;
   /** By operation name; added by the bundler, which alone sees contract and acceptance tests together. */
   readonly strength?: Readonly<Record<string, OperationStrength>>;
-  /** Added by the bundler: the test thread in this bundle can compute derived reads. */
-  readonly derivesInTestThread?: boolean;
-  /** Added by the bundler: the workers in this bundle can build indexes, and use those that were built. */
-  readonly buildsIndexes?: boolean;
-  /** Its writes keep the fields that a later version has added. Absent in older bundles, whose tests reject such fields. */
-  readonly keepsUnknownFields?: boolean;
-  /** Added by the bundler: the workers in this bundle can report and verify conflicts, limits and bugs of trusted code. */
-  readonly verifiesFailures?: boolean;
   /** Added by the bundler: the operations that have a `change` and no handler. */
   readonly withoutHandler?: readonly string[];
   /** Added by the bundler: by name, the types of each invariant across objects; none if it is checked on every change. */

@@ -79,8 +79,3 @@ test.each([
   const writes = record.writes.map((write) => ({ ...write, afterSchema: write.afterSchema ? 1 : 2 }));
   expect(judge({ ...record, writes })).toMatchObject({ check: "object-schema" });
 });
-
-test("a bundle whose tests reject unknown fields is not given any", () => {
-  const contract = { ...kit.contract, keepsUnknownFields: false };
-  expect(storedOutput(contract, "put", result, () => '{"n":1,"note":"a"}').writes[0]?.value).toBe('{"n":2}');
-});

@@ -3,15 +3,14 @@
  * the contract.
  */
 import { inCanonicalOrder } from "@redoubt/shared";
-import { fromJSONSchema } from "zod";
-import { type ContractJson, type JsonSchema, operationOf } from "../contract/contract-json.ts";
+import { type ContractJson, operationOf } from "../contract/contract-json.ts";
 import type { SerializedSchema } from "../contract/serialized-schema.ts";
 import { jsonEqual } from "../values/json-values.ts";
 import { deserializeSchema, type ValueReader } from "./deserialize-schema.ts";
-import { expectedOf, problemSentence, problemsOf } from "./expected.ts";
+import { problemSentence } from "./expected.ts";
 
 export interface ContractReaders {
-  /** Undefined for an operation that is not in the contract, and in bundles without rules. */
+  /** Undefined for an operation that is not in the contract. */
   input(operation: string): ValueReader | undefined;
   output(operation: string): ValueReader | undefined;
   object(type: string): ValueReader | undefined;
@@ -40,33 +39,15 @@ function keptByName(make: (name: string) => ValueReader | undefined): (name: str
   };
 }
 
-const makeReaders = (contract: ContractJson): ContractReaders => ({
-  input: keptByName((name) => {
-    const rules = operationOf(contract, name)?.rules;
-    return rules && deserializeSchema(rules.input);
-  }),
-  output: keptByName((name) => {
-    const operation = operationOf(contract, name);
-    return operation && readerOf(operation.rules?.output, operation.output);
-  }),
-  object: keptByName((type) => {
-    const object = Object.hasOwn(contract.objects, type) ? contract.objects[type] : undefined;
-    return object && readerOf(object.rules, object.schema);
-  }),
-});
+const readerOf = (rules: SerializedSchema | undefined): ValueReader | undefined => rules && deserializeSchema(rules);
 
-/** Older bundles have no rules, only the JSON Schema. */
-function readerOf(rules: SerializedSchema | undefined, schema: JsonSchema): ValueReader {
-  if (rules) return deserializeSchema(rules);
-  const parsed = fromJSONSchema(schema);
-  return {
-    alters: false,
-    read(value) {
-      const result = parsed.safeParse(value, { error: expectedOf });
-      return result.success ? { ok: true, value } : { ok: false, problems: problemsOf(result.error.issues, value) };
-    },
-  };
-}
+const makeReaders = (contract: ContractJson): ContractReaders => ({
+  input: keptByName((name) => readerOf(operationOf(contract, name)?.rules?.input)),
+  output: keptByName((name) => readerOf(operationOf(contract, name)?.rules?.output)),
+  object: keptByName((type) =>
+    readerOf(Object.hasOwn(contract.objects, type) ? contract.objects[type]?.rules : undefined),
+  ),
+});
 
 /**
  * Parses an input by the contract, applying defaults and dropping stripped fields. Everything that inspects an input

@@ -13,8 +13,8 @@ function kitOf(schema: z.ZodType, version: number): TestKit {
   return new TestKit({ contract, acceptance: { count: { change } } });
 }
 
-const compared = (before: z.ZodType, after: z.ZodType, keepsUnknownFields = true) =>
-  compareContracts({ ...kitOf(before, 1).contract, keepsUnknownFields }, kitOf(after, 2).contract);
+const compared = (before: z.ZodType, after: z.ZodType) =>
+  compareContracts(kitOf(before, 1).contract, kitOf(after, 2).contract);
 
 const [n, note] = [z.int(), z.string().optional()];
 const [plain, noted] = [z.strictObject({ n }), z.strictObject({ n, note })];
@@ -45,8 +45,4 @@ test.each([
   ["a field in a union", z.union([plain, z.object({})]), z.union([noted, z.object({})])],
 ])("%s needs a migration", (_, before, after) => {
   expect(compared(before, after).problems).toMatchObject([{ where: "object item", field: "schema" }]);
-});
-
-test("there is no rollback to a bundle that would drop the field", () => {
-  expect(compared(plain, noted, false)).toMatchObject({ problems: [], rollback: { isPossible: false } });
 });

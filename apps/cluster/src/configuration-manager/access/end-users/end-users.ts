@@ -4,20 +4,11 @@ import {
   CREDENTIAL,
   isDisabled,
   objectName,
-  operationOf,
   uniqueEntriesOf,
   userOf,
   valueAtPath,
 } from "@redoubt/application/internal";
-import {
-  isEndUser,
-  isUserId,
-  LOGOUT_OPERATION,
-  parseStored,
-  REHASH_OPERATION,
-  type RequestId,
-  userPrincipal,
-} from "@redoubt/shared";
+import { isEndUser, isUserId, LOGOUT_OPERATION, parseStored, type RequestId, userPrincipal } from "@redoubt/shared";
 import { AdministrationError, UnconfirmedOrder } from "../../api/actor.ts";
 import type { History } from "../../application/history/stream-types.ts";
 import { describeReply, type SystemRequests } from "../../effects/system-requests.ts";
@@ -88,8 +79,6 @@ export class EndUsers {
       throw refuse("This user's tokens come from the identity provider. Revoke them there, or block the user.");
     if ((await this.#read([objectName(CREDENTIAL, id)])).size === 0)
       throw new AdministrationError("not-found", "user: no account has this ID.", "user");
-    if (!operationOf(this.#parts.contract(), REHASH_OPERATION))
-      throw refuse("The application was bundled by a release that cannot log users out. Deploy it again.");
     const reply = await this.#parts.request({ principal: userPrincipal(id), operation: LOGOUT_OPERATION, input: {} });
     if (reply?.status !== 200) throw new UnconfirmedOrder(`The user may still be logged in: ${describeReply(reply)}`);
   }

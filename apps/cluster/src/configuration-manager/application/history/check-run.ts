@@ -28,7 +28,7 @@ export interface RunParts {
 const isOfApplication = ({ operation }: ChangeFacts): boolean =>
   !isReserved(operation) && operation !== GENESIS_OPERATION;
 
-/** It has changed and revealed nothing, and the tests of an older bundle would not know its reply. */
+/** It has changed and revealed nothing, so there is nothing to judge. */
 const isFailure = ({ reply, writes }: HistoryChange): boolean => writes.length === 0 && failureIn(reply) !== undefined;
 
 export class CheckRun {

@@ -1,5 +1,5 @@
 /** Runs one version's acceptance tests on changes that another version may have made. */
-import { hasInvariants, hasPolicies, operationOf, withEffectsInOrder } from "@redoubt/application/internal";
+import { hasInvariants, hasPolicies, operationOf } from "@redoubt/application/internal";
 import type { Verdict } from "@redoubt/shared";
 import type { LoadedApplication } from "../../../applications/load-application.ts";
 import { type AcceptanceWorker, createAcceptanceWorker } from "../../../workers/index.ts";
@@ -58,7 +58,7 @@ export function createJudge(application: LoadedApplication): Judge {
     }
     waiting.set(position, done);
     const stored = { operation, applicationVersion, input, principal, now, seed, reads, writes, reply, isPast: true };
-    worker.test(position, applicationVersion === application.hash ? stored : withEffectsInOrder(stored));
+    worker.test(position, stored);
   };
   return {
     judge: (changes) =>

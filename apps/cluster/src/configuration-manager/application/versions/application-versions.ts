@@ -309,7 +309,7 @@ export class ApplicationVersions {
       const [previous, current] = [this.current, await this.#bundles.serving(takeover)];
       const choice = { ...terms, current, order: this.#state.choice.order + 1 };
       if (hasWork(change)) {
-        const builder = await this.#bundles.builder(takeover, previous);
+        const builder = await this.#bundles.builder(takeover);
         const { version } = change.contract;
         await this.#builds.start({ ...builder, action, by, choice, source, version, startedAt: Date.now() });
         await this.#builds.jobs.running[0]?.untilEnded(BUILD_WAIT_MS);

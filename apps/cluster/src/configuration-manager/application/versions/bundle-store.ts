@@ -9,12 +9,10 @@ import {
   type ChangedPart,
   type ContractJson,
   declaredName,
-  hasWork,
   type IndexChange,
   planIndexChange,
   type StoredFindings,
   storedTypes,
-  usesBuilds,
   withEarlierLogouts,
 } from "@redoubt/application/internal";
 import { type LoadedApplication, loadApplication } from "../../../applications/load-application.ts";
@@ -30,10 +28,6 @@ export interface Takeover {
   /** The contracts that have served, the active one last. */
   readonly served: readonly ContractJson[];
   readonly number: number;
-  /** It would accept tokens that were logged out. */
-  readonly forgetsLogouts: boolean;
-  /** Why it cannot. */
-  readonly obstacle: string | undefined;
 }
 
 const partName = ({ kind, stored }: ChangedPart): string => `${kind} ${declaredName(stored).replaceAll("+", ", ")}`;
@@ -47,16 +41,8 @@ export function planTakeover(
   number: number,
   findings?: StoredFindings,
 ): Takeover {
-  const withLogouts = withEarlierLogouts(served, target);
-  // The releases that cannot build indexes know no logouts either.
-  const contract = target.buildsIndexes ? withLogouts : target;
-  const change = planIndexChange(storedTypes(served), contract, number, findings);
-  const needsOwnCode = change.built.length > 0 || usesBuilds(change.contract);
-  const isPossible = target.buildsIndexes || (!needsOwnCode && (!hasWork(change) || served.at(-1)?.buildsIndexes));
-  const obstacle = isPossible
-    ? undefined
-    : `Version ${target.version} has other indexes than those stored, and was bundled by a release that cannot build them. Deploy its source again under a higher version number.`;
-  return { source, change, served, number, obstacle, forgetsLogouts: contract !== withLogouts };
+  const change = planIndexChange(storedTypes(served), withEarlierLogouts(served, target), number, findings);
+  return { source, change, served, number };
 }
 
 export function takeoverNotes({ change: { built, dropped, moved, checked } }: Takeover): ApplicationProblem[] {
@@ -120,17 +106,18 @@ export class BundleStore {
     return isAsDeclared ? source : deriveBundle(source, { ...contract, source }, this.#folder);
   }
 
-  /** @param active the bundle whose code carries out the change if the new version's cannot */
-  async builder(
-    { source, change, served, number }: Takeover,
-    active: string,
-  ): Promise<Pick<Build, "builder" | "scope" | "builds" | "drops">> {
+  async builder({
+    source,
+    change,
+    served,
+    number,
+  }: Takeover): Promise<Pick<Build, "builder" | "scope" | "builds" | "drops">> {
     const { scanned, obsolete, abandoned } = buildScopeOf(storedTypes(served), change, number);
     const scope = { scanned: [...scanned], obsolete: [...obsolete], abandoned: [...abandoned] };
-    const [code, base] = change.contract.buildsIndexes ? [source, change.contract] : [active, this.contractOf(active)];
+    const base = change.contract;
     const spansClusters = change.moved.length > 0 || change.checked.some((type) => !base.objects[type]?.linked);
-    const contract = { ...builderContract(base, scope, number, spansClusters), source: code };
-    const builder = await deriveBundle(code, contract, this.#folder);
+    const contract = { ...builderContract(base, scope, number, spansClusters), source };
+    const builder = await deriveBundle(source, contract, this.#folder);
     const builds = [...change.built.map(titleOf), ...change.checked.map((type) => `invariants of ${type}`)];
     return { builder, scope, builds, drops: change.dropped.map(titleOf).filter((title) => !builds.includes(title)) };
   }

@@ -169,7 +169,7 @@ export class Upgrader {
   }
 
   #start(): ChildProcess {
-    const flags = [...nodePermissionFlags(this.#bundle), "--input-type=module", "--eval", UPGRADE];
+    const flags = [...nodePermissionFlags([this.#bundle]), "--input-type=module", "--eval", UPGRADE];
     const child = spawn(process.execPath, flags, {
       cwd: this.#bundle,
       env: APPLICATION_ENVIRONMENT,

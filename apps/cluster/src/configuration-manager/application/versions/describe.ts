@@ -17,14 +17,11 @@ import type {
 
 export type ApplicationStatusMessage = Extract<ToConfigurationManager, { kind: "applicationStatus" }>;
 
-/** Older bundles contain no strength counts. */
-const UNCOUNTED = { combinators: {}, refusals: 0 };
-
 const describeOperations = (contract: ContractJson): OperationStrength[] =>
   Object.values(contract.operations).map((operation) => describeOperation(contract, operation));
 
 function describeOperation({ strength }: ContractJson, operation: OperationContract): OperationStrength {
-  const { combinators } = strength?.[operation.name] ?? UNCOUNTED;
+  const combinators = strength?.[operation.name]?.combinators ?? {};
   const counted = Object.entries(combinators).map(([kind, count]) => ({ kind, count }));
   return {
     operation: operation.name,

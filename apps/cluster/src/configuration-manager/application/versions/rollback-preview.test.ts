@@ -17,7 +17,7 @@ function versionWith(version: number, more: Partial<ObjectDefinition>, fair?: Pr
   const objects = { show: { key: "{id}", schema, indexes: { byCode: { by: ["code"] } }, ...more } };
   const compiled = compileContract({ name: "shows", title: "Shows", version, objects, operations: { look } });
   if (!compiled.ok) return expect.fail(JSON.stringify(compiled.error));
-  return { ...withPredicates(compiled.value, fair && { show: { fair } }), buildsIndexes: true };
+  return withPredicates(compiled.value, fair && { show: { fair } });
 }
 
 function rollback(to: ContractJson, from: ContractJson): Rollback {
@@ -57,9 +57,6 @@ test("a rollback between versions with the same rules has no conditions", () => 
   expect(previewRollback(rollback(older, newer))).toEqual({ possible: true, sentence: "" });
 });
 
-test("a rollback that would accept logged-out tokens needs consent", () => {
-  const planned = rollback(plain(1), plain(2));
-  expect(offerRollback("older", planned).consents).toEqual([]);
-  const forgetting = { ...planned, takeover: { ...planned.takeover, forgetsLogouts: true } };
-  expect(offerRollback("older", forgetting).consents).toMatchObject([{ accept: "users:contract" }]);
+test("a rollback that gives up nothing needs no consent", () => {
+  expect(offerRollback("older", rollback(plain(1), plain(2))).consents).toEqual([]);
 });

@@ -26,20 +26,16 @@ export interface Rollback {
   readonly misreadings: Misreadings;
 }
 
-const LOGOUTS = "A rollback makes logged-out tokens valid again: run redoubt secret rotate user-key first";
-
 export function previewRollback({ from, to, takeover, misreadings }: Rollback): ApplicationCheck["rollback"] {
   const { isPossible, sentence } = compareContracts(to, from).rollback;
   const { problems, notes } = misreadings;
   if (!isPossible) return { possible: false, sentence };
   if (problems.length > 0) return { possible: false, sentence: problems.map(({ message }) => message).join(" ") };
-  if (takeover.obstacle !== undefined) return { possible: false, sentence: takeover.obstacle };
   const sentences = [
     ...conditionsOf(takeover),
     sentence,
     ...notes.map(({ message }) => message),
     ...strandedData(from, to),
-    takeover.forgetsLogouts && `${LOGOUTS}.`,
     protectionsSentence(from, to),
   ];
   return { possible: true, sentence: sentences.filter(Boolean).join(" ") };
@@ -62,8 +58,7 @@ export function offerRollback(hash: string, rollback: Rollback): RollbackOffer {
 
 /** A version that has served may return although it could not be deployed today, but not unnoticed. */
 function rollbackConsents({ from, to, takeover }: Rollback): Consent[] {
-  const logouts = takeover.forgetsLogouts ? [consentTo({ where: "contract", field: "users", message: LOGOUTS })] : [];
-  const opened = [...openings(from, to), ...openingsOfAbandoned(takeover.served, to), ...logouts];
+  const opened = [...openings(from, to), ...openingsOfAbandoned(takeover.served, to)];
   const known = new Set(requiredEdits(from).map(({ where, field }) => `${where} ${field}`));
   const edits = requiredEdits(to)
     .filter(({ where, field }) => !known.has(`${where} ${field}`))

@@ -109,7 +109,6 @@ test("a version that converts values never runs beside its predecessor, but does
 test("an optional field that was rolled back keeps its type while an object has it", async () => {
   const { stored, first: keeping, version, judge, schemas } = bank();
   const [second, other] = [version({ note: text.optional() }), version({ note: z.int().optional() })];
-  const first = { ...keeping, contract: { ...keeping.contract, keepsUnknownFields: false } };
   stored.set("account/a", "{}");
   expect(await judge(other, [second, keeping])).toBe("");
   stored.set("account/b", '{"note":"text"}');
@@ -118,6 +117,5 @@ test("an optional field that was rolled back keeps its type while an object has 
   expect(await judge(other, [second, keeping])).toMatch(
     /^refused: Version 2 has stored account\/b with the field note/,
   );
-  expect(await judge(first, [second, keeping])).toMatch(/^refused.*Deploy its source again/);
-  expect([await schemas.converted(first, second), await schemas.converted(keeping, second)]).toEqual([["account"], []]);
+  expect(await schemas.converted(keeping, second)).toEqual([]);
 });

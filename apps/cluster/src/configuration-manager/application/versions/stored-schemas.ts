@@ -100,15 +100,14 @@ export class StoredSchemas {
         const own = wanted.get(name);
         const isHarmed = own
           ? !known.has(name) && narrowings(schema, own.schema).length > 0
-          : type.version === reader.version && (isInArray || !contract.keepsUnknownFields);
+          : type.version === reader.version && isInArray;
         if (!isHarmed) continue;
-        const isWriting = running.includes(source.hash) && (own || !contract.keepsUnknownFields);
+        const isWriting = running.includes(source.hash) && own;
         const evidence = isWriting ? `writes ${type.type}` : await this.#search(type, path);
         if (evidence === undefined) continue;
-        const loss = isInArray
-          ? "could lose when it changes that array. Deploy a version that declares the field"
-          : "would drop. Deploy its source again under a higher version number";
-        const harm = own ? "would misread. Give the field another name, or add an upgrade" : loss;
+        const harm = own
+          ? "would misread. Give the field another name, or add an upgrade"
+          : "could lose when it changes that array. Deploy a version that declares the field";
         return `Version ${source.contract.version} ${evidence} with the field ${name}, which version ${contract.version} ${harm}.`;
       }
     }
@@ -146,7 +145,7 @@ export class StoredSchemas {
       const trial = older && newer?.source === after ? await this.#try(older, newer, older) : undefined;
       const isChanged = (unknown.length > 0 ? trial?.changed : trial?.converted)?.length;
       const isInArray = unknown.some((name) => declaredFields(next.schema).get(name)?.isInArray);
-      if (isChanged || isInArray || carryProblem(before.contract, old, next)) types.push(type);
+      if (isChanged || isInArray || carryProblem(old, next)) types.push(type);
     }
     return types;
   }
@@ -172,7 +171,7 @@ export class StoredSchemas {
     const [changed, converted] = [trial.changed.join(", "), trial.converted.join(", ")];
     if (isOlder) {
       if (converted) return { problem: `the upgrade converts ${converted}, and a rollback does not convert it back` };
-      const unkept = carryProblem(reader.source.contract, reader.type, writer.type);
+      const unkept = carryProblem(reader.type, writer.type);
       if (unkept) return { problem: unkept };
       const [added] = unknownFields(reader.type, writer.type);
       if (changed && added)

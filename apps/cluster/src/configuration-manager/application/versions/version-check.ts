@@ -49,17 +49,17 @@ export class VersionChecks {
     return planTakeover(served, source.hash, source.contract, nextBuild(), findings);
   }
 
-  /** The takeover that activates a version. Only a bundle that can build indexes can take over in a pause. */
+  /** The takeover that activates a version. */
   async activation(hash: string, current: string, damaged: readonly StoredPart[] = []): Promise<Takeover> {
     const [before, after] = [this.#sourceOf(current), this.#sourceOf(hash)];
-    const converted = after.contract.buildsIndexes ? await this.#schemas.converted(before, after) : [];
+    const converted = await this.#schemas.converted(before, after);
     return this.takeover(hash, { damaged, converted });
   }
 
   async deployment(given: string, current: string, options: CheckOptions): Promise<ApplicationCheck> {
     const { isInUse, hasNoClients, accept } = options;
     const takeover = this.takeover(given);
-    const { source: hash, change, served, number, obstacle } = takeover;
+    const { source: hash, change, served, number } = takeover;
     const [before, after] = [this.#sourceOf(current), this.#sourceOf(hash)];
     const { problems: found, notes } = compareContracts(before.contract, after.contract, { isInUse });
     const stored = await this.#misreadings(after);
@@ -81,7 +81,6 @@ export class VersionChecks {
         ...stored.problems.filter(
           ({ where, accept }) => !accept && !problems.some((problem) => problem.where === where),
         ),
-        ...(obstacle === undefined ? [] : [{ where: "contract", field: "indexes", message: obstacle }]),
       ],
       consents: hasNoClients ? [] : consents,
       notes: [...waived, ...(hasNoClients ? consents : []), ...notes, ...stored.notes, ...takeoverNotes(takeover)],
@@ -100,16 +99,11 @@ export class VersionChecks {
     return offerRollback(to, { from, to: target.contract, takeover: this.takeover(to), misreadings });
   }
 
-  /** Throws unless the active version has these indexes and can build them. */
+  /** Throws unless the active version has these indexes. */
   requireRebuildable(current: string, damaged: readonly StoredPart[]): void {
-    const { change, obstacle } = this.takeover(current, { damaged });
+    const { change } = this.takeover(current, { damaged });
     if (change.dropped.length !== damaged.length)
       throw new AdministrationError("conflict", "indexes: the active version has other ones; verify again.", "indexes");
-    if (obstacle !== undefined)
-      throw new AdministrationError(
-        "refused",
-        "The active version was bundled by a release that cannot build indexes. First deploy its source again under a higher version number.",
-      );
   }
 
   #misreadings(target: Source): Promise<Misreadings> {
@@ -134,9 +128,7 @@ export function candidateProblems({ problems }: ApplicationCheck, { change }: Ta
     message: "it needs indexes that only a deployment builds",
   }));
   const isFatal = ({ where, field, accept, isEdit }: ApplicationProblem): boolean =>
-    !accept &&
-    !isEdit &&
-    (where.startsWith("object ") || (where === "contract" && ["name", "indexes"].includes(field)));
+    !accept && !isEdit && (where.startsWith("object ") || (where === "contract" && field === "name"));
   return [...problems.filter(isFatal), ...unbuilt];
 }
 

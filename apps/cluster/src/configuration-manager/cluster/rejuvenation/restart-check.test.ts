@@ -22,7 +22,7 @@ async function prepare() {
   for (const name of BUNDLE_FILES) write(`applications/${hash}/${name}`, "{}");
   write(
     `applications/${hash}/manifest.json`,
-    JSON.stringify({ format: 1, name: "a", title: "a", version: 1, hash, files }),
+    JSON.stringify({ format: 2, name: "a", title: "a", version: 1, hash, files }),
   );
   const keys = await generateEvidenceKeyPair();
   write("nodes/node-1/node-1/tls/membership-key.pem", keys.publicKeyPem);

@@ -107,8 +107,7 @@ export class Rules {
       .filter((name) => !Object.hasOwn(known, name))
       .map((name) => `The application has no operation "${name}".`);
     if (operations?.length === 0) warnings.push("No operation can satisfy this expression.");
-    // Older bundles have no rules, and pass unknown fields on.
-    const inputs = new Map(Object.entries(known).map(([name, { input, rules }]) => [name, rules ? input : {}]));
+    const inputs = new Map(Object.entries(known).map(([name, { input }]) => [name, input]));
     const fields = checkInputFields(expression, inputs);
     return fields.error ? invalid(fields.error) : { error: null, warnings: [...warnings, ...fields.warnings] };
   }

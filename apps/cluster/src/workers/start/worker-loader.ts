@@ -4,8 +4,6 @@
  * needs much longer to start with a module.
  */
 
-/** Bundles of earlier releases lack it. */
-export const LOADER_HEADING = "// Redoubt's execution worker, which can compile itself.\n";
 /** Argument of `execution-worker.mjs`: write the script and its code cache to standard output, and run nothing. */
 export const MAKE_CACHE = "--make-cache";
 /** Argument of `execution-watch.cjs`: run what descriptor 4 gives. It names the worker, so that `ps` shows what this is. */
@@ -15,7 +13,7 @@ export const CACHE_DESCRIPTOR = 4;
 const OPTIONS = 'filename: "execution-worker"';
 
 /** @param code a module without imports and exports */
-export const withLoader = (code: string): string => `${LOADER_HEADING}
+export const withLoader = (code: string): string => `
 const source = ${JSON.stringify(`(async function (importModule) { "use strict"; ${code}\n})`)};
 const { Script } = process.getBuiltinModule("node:vm");
 if (process.argv.includes("${MAKE_CACHE}")) {
