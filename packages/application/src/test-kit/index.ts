@@ -10,6 +10,7 @@ export type {
   AttackReport,
   MistakeHarm,
   PassedMistake,
+  Defect,
   Survivor,
   Tally,
 } from "./cases/types.ts";
