@@ -27,9 +27,22 @@ const EVIDENCE: [evidence: unknown, finding: string, group?: string][] = [
 ];
 
 const request = (requestId: string, fields: object) => ({
-  ...{ requestId, attempt: 1, operation: "pay", title: "Pay", host: "127.9.0.7", reason: "acceptance-test" },
-  ...{ check: "sum", class: "malformed", severity: "low", detail: {}, payload: "\\x7b7d", at, state: "new" },
-  ...{ held: false, notes: [], ...fields },
+  requestId,
+  attempt: 1,
+  operation: "pay",
+  title: "Pay",
+  host: "127.9.0.7",
+  reason: "acceptance-test",
+  check: "sum",
+  class: "malformed",
+  severity: "low",
+  detail: {},
+  payload: "\\x7b7d",
+  at,
+  state: "new",
+  held: false,
+  notes: [],
+  ...fields,
 });
 const waiting = (requestId: string, ...notes: object[]) =>
   request(requestId, { state: "waiting-second", releaseRequestedBy: "ada", notes });

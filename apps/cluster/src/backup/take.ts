@@ -1,5 +1,5 @@
 /** Saves everything that a cluster cannot recreate into one file, while it runs or while it is stopped (ADR 0025). */
-import { accessSync, constants, mkdirSync, rmSync } from "node:fs";
+import { accessSync, constants, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { STORE_FOLDER } from "../adapters/store/store-folder.ts";
 import { takeLock } from "../adapters/supervisor/process-lock.ts";
@@ -53,8 +53,6 @@ export async function takeBackup(
   if (!lock.taken) throw new RefusedError(`another backup of this cluster is running (pid ${lock.holder.pid})`);
   const cleanUps: SnapshotTask["cleanUps"] = [lock.release];
   try {
-    // Earlier versions left this copy behind when they were killed.
-    rmSync(join(data, "backup-held"), { recursive: true, force: true });
     const snapshot = await takeSnapshot({ order, cleanUps, progress, interrupted });
     const { held, databases, moment, stillMs } = snapshot;
     const { omitted, warnings } = checkSnapshot(order, held, key);

@@ -31,7 +31,7 @@ export { covers, exemptWithin, normaliseAddress, normaliseRange } from "./addres
 export { RuleIndex, RuleMatcher, SHED_RESPONSE } from "./admission/index.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./attribution/index.ts";
 export * from "./standby/index.ts";
-export { convertCheckpoint as convertRegulatorCheckpoint } from "./former-checkpoint.ts";
+export { convertCheckpoint as convertRegulatorCheckpoint } from "./migration/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
 export { FairQueue, Streak } from "./fairness/index.ts";
 export { describePattern, matchesPattern, quotesValue, SignatureIndex } from "./learning/index.ts";

@@ -15,9 +15,18 @@ const ignore = (): void => undefined;
 const COMPONENTS = ["traffic-regulator", "execution-server", "acceptance-test-server", "state-replica", "state-master"];
 /** As the first release wrote it. */
 const CLUSTER = {
-  ...{ format: 1, name: "c", profile: "optimized", strictPaper: false, drills: true, portBase: 7_400, nodes: [] },
+  format: 1,
+  name: "c",
+  profile: "optimized",
+  strictPaper: false,
+  drills: true,
+  portBase: 7_400,
+  nodes: [],
   degrees: Object.fromEntries([...COMPONENTS, "configuration-manager"].map((component) => [component, 1])),
-  ...{ slotsPerNode: 8, application: "a", createdAt: 1, startedAt: 1 },
+  slotsPerNode: 8,
+  application: "a",
+  createdAt: 1,
+  startedAt: 1,
 };
 const NODE = {
   format: 1,

@@ -56,6 +56,8 @@ async function correctAuditTimes(data: string): Promise<void> {
   if (manager !== undefined && isFirstHost(data)) await repairAuditTimes(manager);
 }
 
+const removeHeldCopy = (data: string): void => rmSync(join(data, "backup-held"), { recursive: true, force: true });
+
 export const STEPS: readonly Step[] = [
   { format: 8, change: "creating the key for end users", run: createUserKey },
   { format: 11, change: "correcting audit entries that were shifted by a time zone", run: correctAuditTimes },
@@ -64,6 +66,7 @@ export const STEPS: readonly Step[] = [
     change: "removing the replicas' checkpoint files; they replay their journals once",
     run: removeCheckpointFiles,
   },
+  { format: 19, change: "removing what a killed backup has left", run: removeHeldCopy },
   { format: 19, change: "turning off development mode on several hosts", run: leaveDevelopmentMode },
   { format: 19, change: "removing addresses of alert channels from the mailbox", run: removeQuotedAddresses },
 ];

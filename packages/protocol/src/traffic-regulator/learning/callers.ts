@@ -16,7 +16,7 @@ const INPUT_LENGTH_MAX = 1_024;
 const SILENCE_MS = 7 * 86_400_000;
 
 interface Share {
-  readonly examples: { readonly inputText: string; readonly isRefusal: boolean; readonly at?: number }[];
+  readonly examples: { readonly inputText: string; readonly isRefusal: boolean; readonly at: number }[];
   seen: number;
   seenAt: number;
 }
@@ -42,11 +42,10 @@ export class VerifiedSample {
     if (share.examples.push({ inputText, isRefusal, at: admittedAt }) > EXAMPLES_PER_CALLER) share.examples.shift();
   }
 
-  /** Examples from the checkpoints of earlier versions have no time. */
   eraseBefore(before: number): void {
     for (const shares of [...this.#clients.values(), ...this.#endUsers.values()])
       for (const [principal, share] of shares) {
-        const examples = share.examples.filter(({ at = 0 }) => at >= before);
+        const examples = share.examples.filter(({ at }) => at >= before);
         if (examples.length === 0) shares.delete(principal);
         else if (examples.length < share.examples.length)
           shares.set(principal, { ...share, examples, seen: examples.length });

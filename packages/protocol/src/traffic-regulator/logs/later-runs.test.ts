@@ -1,7 +1,7 @@
 import type { RequestId, ReviewDecision, ReviewEffects } from "@redoubt/shared";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
-import { convertCheckpoint } from "../former-checkpoint.ts";
+import { convertCheckpoint } from "../migration/index.ts";
 import { application } from "../stage-cast.test-support.ts";
 import { configurationOf, type Dispatched, fails, SERVERS, Stage } from "../stage.test-support.ts";
 

@@ -1,9 +1,9 @@
 /** Converts a regulator's checkpoint of data format 18 or earlier, which may lack whatever a later format added. */
 import { ByteReader, ByteWriter } from "@redoubt/shared";
-import type { Hasher } from "../core.ts";
-import { computeRequestId } from "../digests.ts";
-import { type CautionState, type Pending, readEntries, type SmallState, writeEntries } from "./checkpoint.ts";
-import { FIRST_GENERATION, KeyIndex, type LaterRun, LaterRuns, type MalformedEntry } from "./logs/index.ts";
+import type { Hasher } from "../../core.ts";
+import { computeRequestId } from "../../digests.ts";
+import { type CautionState, type Pending, readEntries, type SmallState, writeEntries } from "../checkpoint.ts";
+import { FIRST_GENERATION, KeyIndex, type LaterRun, LaterRuns, type MalformedEntry } from "../logs/index.ts";
 
 export function convertCheckpoint(hasher: Hasher, [main, memory, ...keyTables]: readonly Uint8Array[]): Uint8Array[] {
   const reader = new ByteReader(main as Uint8Array);
@@ -45,7 +45,7 @@ function linkRuns(
 function convertCaution(memory: Uint8Array): Uint8Array {
   const reader = new ByteReader(memory);
   const { versions, learning, ...others } = JSON.parse(reader.text()) as Partial<CautionState>;
-  // Callers whose age was not recorded count as old.
+  // Callers and examples whose age was not recorded count as old.
   const verified = (learning?.standings.verified ?? []).map(([principal, count, since]) => [
     principal,
     count,
@@ -53,13 +53,18 @@ function convertCaution(memory: Uint8Array): Uint8Array {
   ]);
   const firstAt = learning?.standings.firstAt ?? (verified.length > 0 ? 0 : undefined);
   const standings = { distrusted: [], addresses: [], ...learning?.standings, verified, firstAt };
+  const sample = (learning?.sample ?? []).map(([operation, principal, { examples, ...share }]) => [
+    operation,
+    principal,
+    { ...share, examples: examples.map((example) => ({ ...example, at: example.at ?? 0 })) },
+  ]);
   const caution = {
     assignments: [],
     inputs: [],
     failed: [],
     ...others,
     versions: { done: [], ...versions },
-    learning: { hits: [], sample: [], ...learning, standings },
+    learning: { hits: [], ...learning, standings, sample },
   };
   return new ByteWriter().text(JSON.stringify(caution)).raw(memory.subarray(reader.offset)).finish();
 }
