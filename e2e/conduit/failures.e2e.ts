@@ -116,7 +116,7 @@ const paused = check("a user's own failing inputs slow and then pause that one o
   );
   expect(shown).toMatchObject({
     operation: "add-comment",
-    confidence: { sentence: expect.stringContaining("Its input is the cause") },
+    conclusion: { proof: expect.arrayContaining([expect.stringContaining("Its input is the cause")]) },
   });
   expect([(await user.logIn()).status, (await user.send("GET", "/api/articles")).status]).toEqual([200, 200]);
   expect(await cluster.redoubt("block")).toMatchObject([{ client: expect.stringMatching(/^user:\w+@add-comment$/) }]);

@@ -2,11 +2,10 @@
  * Drains an outbox, of alerts or of an effect: takes the deliveries that are due, attempts them, records the results, and sleeps
  * until the next one is due. A slow attempt goes on in the background, so that one receiver delays no other.
  */
+import { WakeLoop } from "./wake-loop.ts";
 
 const UNAVAILABLE_FIRST_MS = 250;
 const UNAVAILABLE_MAX_MS = 30_000;
-/** Timers do not follow the wall clock, and cannot wait for months. */
-const SLEEP_MAX_MS = 3_600_000;
 
 export interface DeliveryLoopParts<Delivery, Result> {
   /** The due deliveries. If there are none, the time until there may be some; undefined to sleep until `wake`. */
@@ -30,19 +29,16 @@ export interface DeliveryLoopParts<Delivery, Result> {
   };
 }
 
-export class DeliveryLoop<Delivery extends { readonly id: string }, Result = never> {
+export class DeliveryLoop<Delivery extends { readonly id: string }, Result = never> extends WakeLoop {
   readonly #parts: DeliveryLoopParts<Delivery, Result>;
   readonly #underWay = new Map<string, Promise<true>>();
   readonly #background = new Set<string>();
   readonly #unrecorded = new Map<string, Result>();
-  #running: Promise<void> | undefined;
-  #timer: NodeJS.Timeout | undefined;
-  #isWanted = false;
   #isPaused = false;
-  #isClosed = false;
   #failures = 0;
 
   constructor(parts: DeliveryLoopParts<Delivery, Result>) {
+    super(() => this.#tryStep());
     this.#parts = parts;
   }
 
@@ -51,24 +47,14 @@ export class DeliveryLoop<Delivery extends { readonly id: string }, Result = nev
     return this.#underWay;
   }
 
-  get isClosed(): boolean {
-    return this.#isClosed;
-  }
-
   isInBackground(id: string): boolean {
     return this.#background.has(id);
-  }
-
-  /** Something may be due. */
-  wake(): void {
-    this.#isWanted = true;
-    if (!this.#isClosed) this.#running ??= this.#run();
   }
 
   /** Resolves when the attempts under way are recorded or in the background. No other begins until {@link resume}. */
   async pause(): Promise<void> {
     this.#isPaused = true;
-    await this.#running;
+    await this.settled();
   }
 
   /** It still has to be woken. */
@@ -76,34 +62,22 @@ export class DeliveryLoop<Delivery extends { readonly id: string }, Result = nev
     this.#isPaused = false;
   }
 
-  close(): void {
-    this.#isClosed = true;
-    clearTimeout(this.#timer);
-  }
-
-  async #run(): Promise<void> {
-    while (this.#isWanted && !this.#isClosed) {
-      this.#isWanted = false;
-      clearTimeout(this.#timer);
-      let sleepMs: number | undefined;
-      try {
-        sleepMs = await this.#step();
-        this.#failures = 0;
-        this.#parts.onProblem(undefined);
-      } catch (error) {
-        sleepMs = Math.min(UNAVAILABLE_MAX_MS, UNAVAILABLE_FIRST_MS * 2 ** this.#failures++);
-        this.#parts.onProblem(error);
-      }
-      if (sleepMs !== undefined && !this.#isClosed)
-        this.#timer = setTimeout(() => this.wake(), Math.min(SLEEP_MAX_MS, sleepMs));
+  async #tryStep(): Promise<number | undefined> {
+    try {
+      const sleepMs = await this.#step();
+      this.#failures = 0;
+      this.#parts.onProblem(undefined);
+      return sleepMs;
+    } catch (error) {
+      this.#parts.onProblem(error);
+      return Math.min(UNAVAILABLE_MAX_MS, UNAVAILABLE_FIRST_MS * 2 ** this.#failures++);
     }
-    this.#running = undefined;
   }
 
   /** Resolves with the time until the next step. */
   async #step(): Promise<number | undefined> {
     await this.#record();
-    if (this.#isPaused || this.#isClosed) return undefined;
+    if (this.#isPaused || this.isClosed) return undefined;
     const due = await this.#parts.takeDue();
     if (typeof due !== "object") return due;
     const queue = due.values();
@@ -112,7 +86,7 @@ export class DeliveryLoop<Delivery extends { readonly id: string }, Result = nev
     };
     await Promise.all(Array.from({ length: this.#parts.batch?.concurrency ?? 1 }, work));
     const pauseMs = await this.#record();
-    this.#isWanted ||= pauseMs === undefined;
+    if (pauseMs === undefined) this.wake();
     return pauseMs;
   }
 
@@ -121,9 +95,9 @@ export class DeliveryLoop<Delivery extends { readonly id: string }, Result = nev
     const { id } = delivery;
     const { attempt, batch } = this.#parts;
     // Its result could not be recorded.
-    if (batch && this.#isClosed) return;
+    if (batch && this.isClosed) return;
     const ended = attempt(delivery).then((result): true => {
-      if (this.#background.has(id) || !batch) queueMicrotask(() => this.wake());
+      if (this.#background.has(id) || !batch) this.wake();
       if (result === undefined) this.#forget(id);
       else this.#unrecorded.set(id, result);
       return true;
@@ -136,7 +110,7 @@ export class DeliveryLoop<Delivery extends { readonly id: string }, Result = nev
 
   async #record(): Promise<number | undefined> {
     let pauseMs: number | undefined;
-    while (this.#unrecorded.size > 0 && !this.#isClosed) {
+    while (this.#unrecorded.size > 0 && !this.isClosed) {
       const entries = [...this.#unrecorded].slice(0, this.#parts.batch?.resultsMax);
       pauseMs = await this.#parts.record?.(entries.map(([, result]) => result));
       for (const [id] of entries) this.#forget(id);

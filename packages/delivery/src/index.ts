@@ -32,6 +32,7 @@ export { type Destination, Pacer } from "./pacing/pacer.ts";
 export { ALERT_RETRIES, EFFECT_RETRIES, retryDelayMs } from "./pacing/retries.ts";
 export { type SmsSettings, sendSms, smsSettingsSchema, type TextMessage } from "./sms/sms-gateway.ts";
 export { smsText } from "./sms/sms-text.ts";
+export { WakeLoop } from "./wake-loop.ts";
 export { type AlertmanagerAlert, AlertmanagerClient, alertsUrl } from "./webhook/alertmanager.ts";
 export { deriveWebhookKey, postWebhook } from "./webhook/post-webhook.ts";
 export {

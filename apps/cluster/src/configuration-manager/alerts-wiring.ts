@@ -1,22 +1,22 @@
 /** Connects the alerts to the manager's other parts. */
 import { join } from "node:path";
 import type { AlertSubscription } from "@redoubt/database";
-import { inStep } from "../runtime/in-step.ts";
 import { readDatabaseRecord } from "../runtime/identity/database-record.ts";
+import { inStep } from "../runtime/in-step.ts";
 import type { People } from "./access/people/people.ts";
 import { type ApiTokens, TOKEN_ACTOR } from "./access/tokens/api-tokens.ts";
 import { AlertSenders } from "./alerts/delivery/alert-senders.ts";
 import { Alerts } from "./alerts/delivery/alerts.ts";
 import { DirectAlerts } from "./alerts/delivery/direct-alerts.ts";
 import { SUBSCRIBERS_SETTING, Subscribers } from "./alerts/delivery/subscribers/subscribers.ts";
-import type { Candidate } from "./replication/failover/term.ts";
-import { findingOf, refusalFinding } from "./overview/resources/databases.ts";
 import { consoleAddressOf } from "./alerts/senders/console-address.ts";
 import type { Role } from "./api/actor.ts";
+import type { Base } from "./base-wiring.ts";
+import { findingOf, refusalFinding } from "./overview/resources/databases.ts";
+import type { Candidate } from "./replication/failover/term.ts";
+import type { Replication } from "./replication-wiring.ts";
 import type { DatabaseGuard } from "./storage/database-guard.ts";
 import { secretOf } from "./storage/secret-settings.ts";
-import type { Base } from "./base-wiring.ts";
-import type { Replication } from "./replication-wiring.ts";
 
 const POLL_MS = 1_000;
 

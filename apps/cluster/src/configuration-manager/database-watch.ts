@@ -1,20 +1,20 @@
 /** Keeps checking that the manager's and the login database are this cluster's, and current (docs/operate/lost-data.md). */
 import { existsSync } from "node:fs";
 import type { DatabaseFailover } from "@redoubt/database/examine";
-import { withTimeout } from "../runtime/async/promises.ts";
+import { tryWrite } from "../adapters/disk/file-systems.ts";
+import { MANAGER_RESTARTS } from "../node-agent/planned-restart.ts";
+import { singleFlight, withTimeout } from "../runtime/async/promises.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { databasesOf, databaseUrl, externalDatabases } from "../runtime/databases.ts";
 import { readDatabaseRecord, type StampedDatabase, writeDatabaseRecord } from "../runtime/identity/database-record.ts";
-import { MANAGER_RESTARTS } from "../node-agent/planned-restart.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
-import { tryWrite } from "../adapters/disk/file-systems.ts";
 import type { LoginDatabase } from "./access/people/sessions.ts";
+import type { Base } from "./base-wiring.ts";
 import { databaseFailoverIncident } from "./incidents/records/database-failover.ts";
 import type { ManagerStorage } from "./storage/database.ts";
 import { DatabaseGuard } from "./storage/database-guard.ts";
 import { NotPrimary } from "./storage/database-recovery.ts";
 import { MemoryFile } from "./storage/memory.ts";
-import type { Base } from "./base-wiring.ts";
 
 const CHECK_MS = 2_000;
 /** An audit entry precedes its change, so the stamp advances once more after it. */
@@ -80,7 +80,6 @@ function checker(
     isReporting = false;
   };
   let advances = 0;
-  let running: Promise<void> | undefined;
   feed.subscribe(({ kind }) => {
     if (kind === "audit.appended") advances = ADVANCES_PER_CHANGE;
   });
@@ -92,15 +91,8 @@ function checker(
     if (failovers.length > 0 && !isReporting) void report(address, failovers);
     if (hasChanged) advances--;
   };
-  const check = (): Promise<void> => {
-    // The resource checks report a database that is down.
-    running ??= run()
-      .catch(() => undefined)
-      .finally(() => {
-        running = undefined;
-      });
-    return running;
-  };
+  // The resource checks report a database that is down.
+  const check = singleFlight(run);
   server.onStop(() => withTimeout(advances > 0 ? check() : Promise.resolve(), STOP_LIMIT_MS, undefined));
   return check;
 }

@@ -6,14 +6,14 @@ import { allowsDrills } from "../runtime/configuration/cluster-file.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { recordProcess } from "../runtime/record-process.ts";
 import { AdministrationError } from "./api/actor.ts";
-import type { ClusterView } from "./overview/summary/cluster-view.ts";
-import type { DrillLeft } from "./storage/drill-record.ts";
-import { parseMessages, readMessages, messagesPath } from "./incidents/drill-control/drill-ledger.ts";
-import { DrillRuns, type DrillRunsParts, type DrillTools } from "./incidents/drill-control/drill-runs.ts";
 import type { ApplicationVersions } from "./application/versions/application-versions.ts";
 import type { Base } from "./base-wiring.ts";
+import { messagesPath, parseMessages, readMessages } from "./incidents/drill-control/drill-ledger.ts";
+import { DrillRuns, type DrillRunsParts, type DrillTools } from "./incidents/drill-control/drill-runs.ts";
+import type { ClusterView } from "./overview/summary/cluster-view.ts";
 import type { Replication } from "./replication-wiring.ts";
 import type { Security } from "./security-wiring.ts";
+import type { DrillLeft } from "./storage/drill-record.ts";
 
 const PROCESS = "drill";
 /** Copying a database takes longest. */

@@ -13,6 +13,8 @@ import { takeAgentMessage } from "./agent-messages.ts";
 import type { Alerts } from "./alerts/delivery/alerts.ts";
 import { alertsOf } from "./alerts-wiring.ts";
 import { bundleSourcesOf, fetchMissingBundles } from "./application/versions/missing-bundles.ts";
+import { type Application, applicationOf } from "./application-wiring.ts";
+import { type Base, baseOf } from "./base-wiring.ts";
 import { supplyAgents } from "./cluster/nodes/supplies.ts";
 import { isDatabase, WorkerAttempts } from "./incidents/detectors/worker-attempts.ts";
 import { LimitIncidents } from "./incidents/records/limit-incidents.ts";
@@ -21,14 +23,12 @@ import { parseServerHealth } from "./membership/health-schema.ts";
 import { ExpiredCertificates } from "./overview/health/expired-certificates.ts";
 import { reportNodeState, reportServerState, reportViolations } from "./overview/health/health-events.ts";
 import { restoreMarks } from "./overview/health/storage-marks.ts";
-import { silentMachineOf } from "./replication/placement/layout.ts";
-import type { ManagerStorage } from "./storage/database.ts";
-import { type Base, baseOf } from "./base-wiring.ts";
-import { type Replication, replicationOf } from "./replication-wiring.ts";
-import { type Application, applicationOf } from "./application-wiring.ts";
-import { type Security, securityOf } from "./security-wiring.ts";
 import { type Overview, overviewOf } from "./overview-wiring.ts";
+import { silentMachineOf } from "./replication/placement/layout.ts";
+import { type Replication, replicationOf } from "./replication-wiring.ts";
+import { type Security, securityOf } from "./security-wiring.ts";
 import { serverMessagesOf } from "./server-messages.ts";
+import type { ManagerStorage } from "./storage/database.ts";
 
 const OWN_BEAT_MS = 1_000;
 const HOUSEKEEPING_MS = 60_000;
@@ -74,7 +74,7 @@ export class Manager {
     const { server, cluster, database, memory, incidents, jobs } = this.base;
     const { nodes, agents, registry, membership, regulator, traffic } = this.base;
     const { degrees, joining, holders, advice } = this.replication;
-    const { effects, storedData } = this.application;
+    const { effects } = this.application;
     const { monitoring, drills } = this.overview;
     this.#listenToRegistry();
     nodes.onChange(() => {
@@ -93,7 +93,7 @@ export class Manager {
     server.onStop(async () => {
       endBeat();
       clearInterval(housekeeping);
-      for (const part of [registry, regulator, holders, traffic, jobs, advice, drills, effects, monitoring, storedData])
+      for (const part of [registry, regulator, holders, traffic, jobs, advice, drills, effects, monitoring])
         part.close();
       memory.write();
       await this.alerts.close();

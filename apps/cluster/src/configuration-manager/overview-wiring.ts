@@ -6,13 +6,14 @@ import type { Base } from "./base-wiring.ts";
 import { LongActions } from "./cluster/jobs/long-actions.ts";
 import { withTasks } from "./cluster/jobs/task-actions.ts";
 import { drillRunsOf, drillToolsOf } from "./drills-wiring.ts";
-import { factIntakeOf } from "./fact-intake-wiring.ts";
 import { Failures } from "./overview/health/failures.ts";
 import { HealthHistory } from "./overview/health/health-history.ts";
 import { StorageEvents } from "./overview/health/storage-events.ts";
 import { StorageMarks } from "./overview/health/storage-marks.ts";
 import { Monitoring } from "./overview/monitoring/monitoring.ts";
 import { ClusterView } from "./overview/summary/cluster-view.ts";
+import { FactIntake } from "./quarantine/intake/facts.ts";
+import { writersOf } from "./quarantine/intake/writers.ts";
 import type { Replication } from "./replication-wiring.ts";
 import type { Security } from "./security-wiring.ts";
 
@@ -99,4 +100,28 @@ export function overviewOf(
     storage: new StorageEvents(feed, incidents, (name) => membership.nodeOf(name) ?? ""),
     marks: new StorageMarks(),
   };
+}
+
+function factIntakeOf(base: Base, { quarantine, isolation, convictions }: Security, failures: Failures): FactIntake {
+  const { database, feed, incidents, regulator, membership, registry, state, server } = base;
+  return new FactIntake({
+    database,
+    feed,
+    incidents,
+    regulator,
+    nodeOf: (name) => membership.nodeOf(name),
+    titleOf: (operation, payload) => quarantine.titleOf(operation, payload),
+    severityOf: (reason) => quarantine.twoPersonRule.severityOf(reason),
+    writersOf: (objects) => writersOf(state, objects),
+    discard: (name, incarnation, because) => {
+      isolation.discard(name, incarnation, because);
+      failures.discarded(registry.server(name), incarnation);
+    },
+    misbehaved: (fact) => convictions.take(fact),
+    onFailure: (error) =>
+      server.log.error(
+        { error: error instanceof Error ? error.stack : error },
+        "the regulator's events could not be recorded; retrying",
+      ),
+  });
 }

@@ -1,11 +1,19 @@
 /** Constructs the subjects that admit nodes, and place, restart and remove servers. */
+
+import { submitFlags } from "../runtime/calls/setting-operations.ts";
+import type { AuditTrail } from "./api/actor.ts";
 import type { Base } from "./base-wiring.ts";
 import { podsOf } from "./cluster/kubernetes/pods-wiring.ts";
 import { Joining } from "./cluster/nodes/joining.ts";
 import { Rejuvenation } from "./cluster/rejuvenation/rejuvenation.ts";
 import { type RestartCheck, restartProblemOf } from "./cluster/rejuvenation/restart-check.ts";
+import { RemotePort } from "./cluster/remote/remote-port.ts";
 import { ProcessControl } from "./cluster/servers/process-control.ts";
 import { Servers } from "./cluster/servers/servers.ts";
+import { ClusterSettings } from "./cluster/settings/cluster-settings.ts";
+import { checkOnHosts } from "./cluster/settings/host-checks.ts";
+import { Rollout } from "./cluster/settings/rollout.ts";
+import { takeFlags } from "./cluster/settings/submitted-flags.ts";
 import { LeaseHolders } from "./links/lease-holders.ts";
 import { DisruptionGate } from "./membership/disruption-gate.ts";
 import type { Monitoring } from "./overview/monitoring/monitoring.ts";
@@ -14,7 +22,6 @@ import { Degrees } from "./replication/degrees/degrees.ts";
 import { MemberAdmission } from "./replication/degrees/member-admission.ts";
 import { lostWithout } from "./replication/degrees/node-loss.ts";
 import { Moves } from "./replication/placement/moves.ts";
-import { configurationOf } from "./settings-wiring.ts";
 
 export type Replication = ReturnType<typeof replicationOf>;
 
@@ -79,5 +86,35 @@ export function replicationOf(base: Base, monitoring: () => Pick<Monitoring, "he
     advice: new DegreeAdvice({ cluster, database, degrees, incidents, log: server.log }),
     servers: new Servers({ server, registry, membership, nodes, agents, gate, rejuvenation }),
     configuration: configurationOf(base, gate, restartProblem),
+  };
+}
+
+function configurationOf(base: Base, gate: DisruptionGate, restartProblem: RestartCheck) {
+  const { server, cluster, memory, jobs, nodes, agents, registry, membership, regulator, consoleAddress } = base;
+  const remotePort = new RemotePort(server.environment.server, () => cluster.remote);
+  const rollout = new Rollout({ memory, jobs, membership, registry, gate, restartProblem });
+  const settings = new ClusterSettings({
+    data: server.environment.data,
+    cluster,
+    memory,
+    membership,
+    check: (after) => checkOnHosts({ server, registry, membership, nodes, agents }, cluster, after),
+    pending: () => [...rollout.pending, ...remotePort.pending],
+    onChanged() {
+      rollout.begin();
+      regulator.configure();
+      consoleAddress.settingsChanged();
+      remotePort.settingsChanged();
+    },
+  });
+  return {
+    settings,
+    rollout,
+    remotePort,
+    /** To be called once changes can be audited. */
+    start(audit: AuditTrail): void {
+      agents.answer(submitFlags, (flags, node) => takeFlags({ cluster, settings, nodes, audit }, flags, node));
+      rollout.jobs.open();
+    },
   };
 }

@@ -81,7 +81,6 @@ export function securityOf(base: Base, replication: Replication, application: Ap
       feed,
       jobs,
       staff,
-      registry,
       regulator,
       state,
       applications,

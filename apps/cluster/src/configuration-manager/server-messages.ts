@@ -1,11 +1,11 @@
 /** Routes the protocol messages of servers to the manager's parts. */
 import type { ToConfigurationManager } from "@redoubt/shared";
 import type { ServerProcessHandlers } from "../runtime/server-process.ts";
-import type { Base } from "./base-wiring.ts";
-import type { Replication } from "./replication-wiring.ts";
 import type { Application } from "./application-wiring.ts";
-import type { Security } from "./security-wiring.ts";
+import type { Base } from "./base-wiring.ts";
 import type { Overview } from "./overview-wiring.ts";
+import type { Replication } from "./replication-wiring.ts";
+import type { Security } from "./security-wiring.ts";
 
 export function serverMessagesOf(
   { server, regulator, state, traffic }: Base,

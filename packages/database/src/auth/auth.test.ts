@@ -24,13 +24,12 @@ async function logIn(id: string, fields: { role?: string; banned?: boolean; banE
   });
 }
 
-test("a session is found by token or id with the person's roles, until it expires or is deleted", async () => {
+test("a session is found by its id with the person's roles, until it expires or is deleted", async () => {
   await logIn("ada", { role: "admin,auditor" });
   const expected = { sessionId: "session-ada", userId: "ada", email: "ada@example.org", roles: ["admin", "auditor"] };
-  expect(await reader.findSession("token-ada", now)).toMatchObject(expected);
   expect(await reader.findSessionById("session-ada", now)).toMatchObject(expected);
-  expect(await reader.findSession("token-ada", later(300))).toBeNull();
-  expect(await reader.findSession("guessed", now)).toBeNull();
+  expect(await reader.findSessionById("session-ada", later(300))).toBeNull();
+  expect(await reader.findSessionById("guessed", now)).toBeNull();
   await client.session.delete({ where: { token: "token-ada" } });
   expect(await reader.findSessionById("session-ada", now)).toBeNull();
 });
@@ -38,9 +37,9 @@ test("a session is found by token or id with the person's roles, until it expire
 test("a banned person has no session while the ban lasts", async () => {
   await logIn("ben", { banned: true });
   await logIn("eve", { banned: true, banExpires: later(60) });
-  expect(await reader.findSession("token-ben", now)).toBeNull();
-  expect(await reader.findSession("token-eve", now)).toBeNull();
-  expect(await reader.findSession("token-eve", later(61))).toMatchObject({ userId: "eve", roles: [] });
+  expect(await reader.findSessionById("session-ben", now)).toBeNull();
+  expect(await reader.findSessionById("session-eve", now)).toBeNull();
+  expect(await reader.findSessionById("session-eve", later(61))).toMatchObject({ userId: "eve", roles: [] });
 });
 
 test("a user's roles can be read without a session, and a banned user has none", async () => {

@@ -53,12 +53,7 @@ export class AuthReader {
     return rows.map(({ id, publicKey, alg, expiresAt }) => ({ id, publicKey, algorithm: alg, expiresAt }));
   }
 
-  /** By the token in the browser's cookie (without its signature). Null: no such session, expired, or user banned. */
-  async findSession(token: string, now: Date): Promise<SessionUser | null> {
-    return validSession(await this.#client.session.findUnique({ where: { token }, select: sessionFields }), now);
-  }
-
-  /** By the session's id, as a console token may carry it. */
+  /** By the session's id, as a console token carries it. Null: no such session, expired, or user banned. */
   async findSessionById(id: string, now: Date): Promise<SessionUser | null> {
     return validSession(await this.#client.session.findUnique({ where: { id }, select: sessionFields }), now);
   }

@@ -42,7 +42,6 @@ describe("the feed", () => {
     const expected = { ...fact("lost \uFFFD beats"), number: latest + 1, at: at.toISOString() };
     expect(appended).toEqual([expected]);
     expect(await managers.other.feed.after(latest, 10)).toEqual([expected]);
-    expect(await managers.store.feed.newest(1)).toEqual([expected]);
     expect(await managers.store.feed.newestOf(expected.kind, 1)).toEqual([expected]);
     expect(await managers.store.feed.newestOf("storage.damage", 1)).toEqual([]);
   });

@@ -59,12 +59,6 @@ export class FeedRepository extends Repository {
     return rows.map(toEvent);
   }
 
-  /** The newest events, newest first. */
-  async newest(limit: number): Promise<FeedEvent[]> {
-    const rows = await this.client.feedEvent.findMany({ orderBy: { number: "desc" }, take: limit });
-    return rows.map(toEvent);
-  }
-
   /** The newest events of one kind, newest first. */
   async newestOf<Kind extends FeedEventKind>(kind: Kind, limit: number): Promise<FeedEventOf<Kind>[]> {
     const rows = await this.client.feedEvent.findMany({ where: { kind }, orderBy: { number: "desc" }, take: limit });

@@ -103,7 +103,6 @@ export const permissions = {
   /** The state of a rotation, and the names of the secrets that it leaves. */
   "secret.read": ["admin", "auditor"],
   "secret.rotate": admin,
-  "cluster.shutdown": admin,
   "audit.read": ["admin", "auditor"],
   /** Console users and their sessions. */
   "people.read": ["admin", "auditor"],

@@ -15,3 +15,16 @@ export function withTimeout<Result>(work: Promise<Result>, timeoutMs: number, fa
     work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
+
+/** Returns a function that starts the work, unless it is running already, and resolves when that run has ended. */
+export function singleFlight(work: () => Promise<unknown>, onError: (error: unknown) => void = () => undefined) {
+  let running: Promise<unknown> | undefined;
+  return async (): Promise<void> => {
+    running ??= work()
+      .catch(onError)
+      .finally(() => {
+        running = undefined;
+      });
+    await running;
+  };
+}

@@ -4,6 +4,7 @@
  * source event, so an event that was audited but not yet deleted is not audited twice.
  */
 import type { LogInEvent, LogInEvents, LogInListener } from "@redoubt/database/auth";
+import { WakeLoop } from "@redoubt/delivery";
 import { roles } from "@redoubt/shared";
 import { untilStep } from "../../../runtime/in-step.ts";
 import type { AuditRecord } from "../../api/actor.ts";
@@ -27,11 +28,13 @@ export interface LogInAuditParts {
 
 export class LogInAudit {
   readonly #parts: LogInAuditParts;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #loop = new WakeLoop(async () => {
+    await this.#poll().catch(() => this.#schedulePoll());
+    return untilStep(PERIOD_MS);
+  });
   #endListening: (() => Promise<void>) | undefined;
   #activeAt = 0;
   #askedAt = 0;
-  #isPolling = false;
   /** True while a previous manager or a failed attempt may already have recorded some of the events. */
   #isDoubtful = true;
 
@@ -41,27 +44,17 @@ export class LogInAudit {
 
   /** Starts polling. While either database is down, events wait in the login database. */
   start(): void {
-    this.#timer = setTimeout(() => void this.#next(), PERIOD_MS);
+    this.#loop.wake();
   }
 
   close(): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+    this.#loop.close();
     void this.#endListening?.().catch(() => undefined);
-  }
-
-  async #next(): Promise<void> {
-    if (this.#timer === undefined || this.#isPolling) return;
-    clearTimeout(this.#timer);
-    this.#isPolling = true;
-    await this.#poll().catch(() => this.#schedulePoll());
-    this.#isPolling = false;
-    if (this.#timer !== undefined) this.#timer = setTimeout(() => void this.#next(), untilStep(PERIOD_MS));
   }
 
   #onEvent(isAwaited: boolean): void {
     this.#schedulePoll();
-    if (isAwaited) void this.#next();
+    if (isAwaited) this.#loop.wake();
   }
 
   #schedulePoll(): void {

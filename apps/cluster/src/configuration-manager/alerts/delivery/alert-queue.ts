@@ -12,6 +12,8 @@ import type { AlertContent } from "./alert-deliverer.ts";
 import { alertText, incidentContent } from "./alert-text.ts";
 import { follows, isSevereEnough, matches } from "./decisions/owed.ts";
 import type { Subscriber, Subscribers } from "./subscribers/subscribers.ts";
+import { WakeLoop } from "@redoubt/delivery";
+import { messageOf } from "../../../archive/file-errors.ts";
 
 export const CURSOR = "alerts.through";
 const BATCH_MAX = 500;
@@ -41,11 +43,7 @@ export class AlertQueue {
   /** Undefined until loaded, and again after a failed save. */
   #grouping: IncidentGrouping | undefined;
   #through = 0;
-  #isWorking = false;
-  /** More events arrived during the last read. */
-  #hasMore = false;
-  #timer: NodeJS.Timeout | undefined;
-  #isClosed = false;
+  readonly #loop = new WakeLoop(() => this.#read());
 
   constructor(parts: AlertQueueParts) {
     this.#parts = parts;
@@ -54,14 +52,13 @@ export class AlertQueue {
   /** Resumes after the last event that was read. */
   open(through: number): void {
     this.#through = through;
-    this.#unsubscribe = this.#parts.feed.subscribe(() => void this.#work());
-    void this.#work();
+    this.#unsubscribe = this.#parts.feed.subscribe(() => this.#loop.wake());
+    this.#loop.wake();
   }
 
   close(): void {
-    this.#isClosed = true;
     this.#unsubscribe?.();
-    clearTimeout(this.#timer);
+    this.#loop.close();
   }
 
   /** The conditions that keep incidents open; undefined while the incidents cannot be read. */
@@ -72,35 +69,24 @@ export class AlertQueue {
   /** Sends the alerts that a silence suppressed, if they are still open. */
   notifySilenced(): void {
     this.#grouping?.endSilences(Date.now());
-    void this.#work();
+    this.#loop.wake();
   }
 
-  async #work(): Promise<void> {
-    this.#hasMore = true;
-    if (this.#isWorking || this.#isClosed) return;
-    this.#isWorking = true;
-    clearTimeout(this.#timer);
+  /** Resolves with the time until an incident is due. */
+  async #read(): Promise<number | undefined> {
     const { feed, log } = this.#parts;
-    let nextInMs: number | undefined;
     try {
-      while (this.#hasMore) {
-        this.#hasMore = false;
-        const { completeUntilMs } = feed;
-        const events = await feed.since(this.#through, BATCH_MAX);
-        if (events.length > 0) this.#hasMore = true;
-        await this.#advance(events, completeUntilMs);
-      }
+      const { completeUntilMs } = feed;
+      const events = await feed.since(this.#through, BATCH_MAX);
+      await this.#advance(events, completeUntilMs);
+      if (events.length > 0) this.#loop.wake();
       const nextAtMs = this.#grouping?.nextAtMs ?? null;
-      if (nextAtMs !== null) nextInMs = Math.min(WAIT_MAX_MS, Math.max(10, nextAtMs - feed.completeUntilMs));
+      return nextAtMs === null ? undefined : Math.min(WAIT_MAX_MS, Math.max(10, nextAtMs - feed.completeUntilMs));
     } catch (error) {
       this.#grouping = undefined;
-      nextInMs = RETRY_MS;
-      if (!this.#isClosed)
-        log.warn({ error: error instanceof Error ? error.message : error }, "alerts could not be queued; retrying");
-    } finally {
-      this.#isWorking = false;
+      if (!this.#loop.isClosed) log.warn({ error: messageOf(error) }, "alerts could not be queued; retrying");
+      return RETRY_MS;
     }
-    if (nextInMs !== undefined && !this.#isClosed) this.#timer = setTimeout(() => void this.#work(), nextInMs);
   }
 
   /** With no events, this only advances time, and never past an event that is unread and may belong in a message. */

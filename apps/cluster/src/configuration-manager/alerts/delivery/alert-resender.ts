@@ -2,6 +2,7 @@
  * Resends open incidents to every subscribed Alertmanager periodically, because it drops alerts when it restarts or
  * they are not refreshed.
  */
+import { WakeLoop } from "@redoubt/delivery";
 import { messageOf } from "../../../archive/file-errors.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { AlertmanagerSender } from "./alertmanager-sender.ts";
@@ -14,6 +15,7 @@ export interface ResenderParts extends BaseParts<"log"> {
   readonly sender: AlertmanagerSender;
   readonly channels: DeadChannels;
   readonly gate: DeliveryGate;
+  readonly resendMs?: number;
 }
 
 const RESEND_MS = 30_000;
@@ -23,27 +25,16 @@ const DEAD_FAILURES = 5;
 export class AlertResender {
   readonly #parts: ResenderParts;
   #failures = new Map<string, number>();
-  #timer: NodeJS.Timeout | undefined;
-  #isClosed = false;
+  /** Wake it at the start, because after a failover the alerts have not been refreshed for a while. */
+  readonly loop: WakeLoop = new WakeLoop(async () => {
+    await this.#resendAll().catch((error: unknown) => {
+      if (!this.loop.isClosed) this.#parts.log.warn({ error: messageOf(error) }, "alerts could not be re-sent");
+    });
+    return this.#parts.resendMs ?? RESEND_MS;
+  });
 
   constructor(parts: ResenderParts) {
     this.#parts = parts;
-  }
-
-  /** Starts immediately, because after a failover the alerts have not been refreshed for a while. */
-  start(intervalMs = RESEND_MS): void {
-    void this.#resendAll()
-      .catch((error: unknown) => {
-        if (!this.#isClosed) this.#parts.log.warn({ error: messageOf(error) }, "alerts could not be re-sent");
-      })
-      .then(() => {
-        if (!this.#isClosed) this.#timer = setTimeout(() => this.start(intervalMs), intervalMs);
-      });
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    clearTimeout(this.#timer);
   }
 
   async #resendAll(): Promise<void> {
@@ -56,7 +47,7 @@ export class AlertResender {
   /** Returns how many re-sends in a row have failed. */
   async #resend(subscription: Subscriber): Promise<number> {
     const { sender, channels, gate } = this.#parts;
-    const outcome = this.#isClosed
+    const outcome = this.loop.isClosed
       ? undefined
       : await sender.resend(subscription, (id) => gate.isWanted(subscription, id));
     if (outcome === undefined) return 0;

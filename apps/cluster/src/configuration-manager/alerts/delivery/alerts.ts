@@ -30,6 +30,7 @@ import { SUBSCRIBERS_SETTING, Subscribers } from "./subscribers/subscribers.ts";
 import { toDelivery, toSubscription, type Viewer } from "./subscribers/views.ts";
 import type { Delivery, NewSubscription, Subscription } from "./types.ts";
 import { UnsubscribeLinks } from "./unsubscribe.ts";
+import { singleFlight } from "../../../runtime/async/promises.ts";
 
 /** Alert subscriptions of all users together. @limit Administration */
 const SUBSCRIPTIONS_MAX = 1_000;
@@ -122,20 +123,16 @@ export class Alerts {
     this.#queue.open(typeof stored === "number" ? stored : feed.latest);
     this.senders.xmpp.open();
     this.#deliverer.start();
-    this.#resender.start(this.#parts.resendMs);
+    this.#resender.loop.wake();
     this.#regularly("open incidents could not be followed up", () => this.followUps.poll(Date.now()), FOLLOW_UP_MS);
     this.#regularly("alert channels could not be checked", () => this.checks.poll(performance.now()));
     this.#regularly("the owners of subscriptions could not be checked", () => this.owners.sync());
   }
 
   #regularly(failure: string, work: () => Promise<void>, everyMs = POLL_MS): void {
-    let isRunning = false;
-    const run = async (): Promise<void> => {
-      if (isRunning) return;
-      isRunning = true;
-      await work().catch((error: unknown) => this.#parts.log.warn({ error: messageOf(error) }, `${failure}; retrying`));
-      isRunning = false;
-    };
+    const run = singleFlight(work, (error) =>
+      this.#parts.log.warn({ error: messageOf(error) }, `${failure}; retrying`),
+    );
     this.#timers.push(setInterval(run, everyMs));
   }
 
@@ -143,7 +140,7 @@ export class Alerts {
   async close(): Promise<void> {
     for (const timer of this.#timers) clearInterval(timer);
     this.#queue.close();
-    this.#resender.close();
+    this.#resender.loop.close();
     const closed = this.#deliverer.close();
     this.senders.pacer.dismiss();
     await closed;

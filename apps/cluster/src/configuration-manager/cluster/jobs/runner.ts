@@ -9,6 +9,7 @@ import type { Clock } from "./clock.ts";
 import { failed, Job, type JobParts, type JobType } from "./job.ts";
 import type { RunningAction } from "./long-actions.ts";
 import { areIndependent, type JobKind, OVERLAPS } from "./overlaps.ts";
+import { singleFlight } from "../../../runtime/async/promises.ts";
 
 /** Ended jobs of each kind that stay in the list. @limit Administration */
 const JOBS_KEPT = 10;
@@ -83,7 +84,6 @@ export class Jobs<Data> {
   readonly #type: JobType<Data>;
   readonly #closing = new AbortController();
   #isOpen = false;
-  #isPolling = false;
 
   constructor(parts: JobParts, runner: JobRunner, kind: JobKind, type: JobType<Data>) {
     this.#parts = parts;
@@ -107,7 +107,12 @@ export class Jobs<Data> {
   open(): void {
     this.#isOpen = true;
     for (const job of this.all) job.run();
-    if (this.#type.poll) this.#parts.clock.repeat(() => this.#poll(), POLL_MS, this.#closing.signal);
+    const [{ log, clock, isShuttingDown }, { signal }] = [this.#parts, this.#closing];
+    const poll = singleFlight(
+      async () => signal.aborted || isShuttingDown() || this.#type.poll?.(),
+      (error) => log.warn({ kind: this.#kind, error: messageOf(error) }, "polling for jobs failed; retrying"),
+    );
+    if (this.#type.poll) clock.repeat(poll, POLL_MS, signal);
   }
 
   close(): void {
@@ -147,16 +152,5 @@ export class Jobs<Data> {
     if (this.#closing.signal.aborted) job.halt();
     if (this.#isOpen) job.run();
     return job;
-  }
-
-  async #poll(): Promise<void> {
-    if (this.#isPolling || this.#closing.signal.aborted || this.#parts.isShuttingDown()) return;
-    this.#isPolling = true;
-    try {
-      await this.#type.poll?.();
-    } catch (error) {
-      this.#parts.log.warn({ kind: this.#kind, error: messageOf(error) }, "polling for jobs failed; retrying");
-    }
-    this.#isPolling = false;
   }
 }

@@ -1,13 +1,9 @@
 /** Cluster-wide operations: status, nodes, settings and shutdown. */
-import { allowsDrills } from "../../../runtime/configuration/cluster-file.ts";
-import { spawn } from "node:child_process";
-import { join } from "node:path";
 import type { ContractJson } from "@redoubt/application/internal";
 import { domainTolerance, FIRST_MACHINE, keepsState, serverNumber } from "@redoubt/protocol";
 import { type Confinement, DATA_FORMAT, type FeedEvent, PRODUCT_VERSION } from "@redoubt/shared";
 import { buildsInUse } from "../../../adapters/postgres/index.ts";
 import { hostPid } from "../../../adapters/supervisor/index.ts";
-import { portsOf } from "../../../runtime/ports.ts";
 import type { Backups } from "../../cluster/backups/backups.ts";
 import type { LongActions } from "../../cluster/jobs/long-actions.ts";
 import type { NodeRecords } from "../../cluster/nodes/node-records.ts";
@@ -23,14 +19,8 @@ import type { Moves } from "../../replication/placement/moves.ts";
 import type { TrafficView } from "../health/traffic.ts";
 import type { ClusterHealth } from "../monitoring/types.ts";
 import { usageOf } from "./node-usage.ts";
-import type {
-  ClusterSettings,
-  ClusterStatus,
-  NodeDetail,
-  NodeStatus,
-  RecentOperations,
-  ServerStatus,
-} from "./types.ts";
+import type { ClusterStatus, NodeDetail, NodeStatus, RecentOperations, ServerStatus } from "./types.ts";
+import { portsOf } from "../../../runtime/ports.ts";
 
 /** The fields in which events name a node, a server or a client. */
 const eventFields = {
@@ -134,27 +124,8 @@ export class ClusterView {
     return this.#parts.database.answering((store) => store.feed.newestAbout(eventFields[kind], name, limit));
   }
 
-  async settings(): Promise<ClusterSettings> {
-    const { cluster, contract, registry } = this.#parts;
-    return {
-      profile: cluster.profile,
-      strictPaper: cluster.strictPaper,
-      application: { name: contract.name, version: cluster.application },
-      clientUrl: `http://127.0.0.1:${portsOf(cluster.portBase).clientApi}`,
-      drillsAllowed: allowsDrills(cluster),
-      sandbox: registry.nodes.flatMap(({ name }) => {
-        const [first] = registry
-          .of("execution-server")
-          .flatMap((view) => (view.node === name ? confinementOf(view) : []));
-        return first ? [{ node: name, means: [...first.means], sentence: first.sentence }] : [];
-      }),
-    };
-  }
-
-  async shutdown(): Promise<void> {
-    const request = JSON.stringify({ command: "down", data: this.#parts.server.environment.data });
-    const launcher = join(import.meta.dirname, "..", "..", "..", "launch.js");
-    spawn(process.execPath, [launcher, request], { detached: true, stdio: "ignore" }).unref();
+  async settings(): Promise<{ clientUrl: string }> {
+    return { clientUrl: `http://127.0.0.1:${portsOf(this.#parts.cluster.portBase).clientApi}` };
   }
 }
 

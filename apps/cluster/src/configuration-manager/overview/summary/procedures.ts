@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { EventFeed } from "../../api/feed.ts";
 import { limitInput, nameInput } from "../../api/inputs.ts";
 import { deniedToTokens, maySeeEvent, permissionsOf } from "../../api/permissions.ts";
-import { change, read } from "../../api/trpc.ts";
+import { read } from "../../api/trpc.ts";
 import type { TrafficView } from "../health/traffic.ts";
 import { type TrafficRange, trafficRanges } from "../health/traffic-types.ts";
 import type { ClusterView } from "./cluster-view.ts";
@@ -51,7 +51,4 @@ export const clusterProcedures = (cluster: ClusterView, traffic: TrafficView, fe
       (each) => ctx.actor.via !== "token" || !deniedToTokens.includes(each),
     ),
   })),
-  shutdown: change("cluster.shutdown", z.object({}).strict(), () => ({ subject: "cluster" })).mutation(() =>
-    cluster.shutdown(),
-  ),
 });

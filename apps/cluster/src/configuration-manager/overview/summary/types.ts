@@ -128,13 +128,3 @@ export interface RecentOperations {
   since: string;
   operations: readonly OperationFigures[];
 }
-
-export interface ClusterSettings {
-  profile: string;
-  strictPaper: boolean;
-  application: { name: string; version: string };
-  clientUrl: string;
-  drillsAllowed: boolean;
-  /** What confines the application's code on each node. */
-  sandbox: { node: string; means: string[]; sentence: string }[];
-}

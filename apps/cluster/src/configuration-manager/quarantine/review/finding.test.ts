@@ -1,7 +1,6 @@
 import type { RequestHop } from "@redoubt/shared";
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { classify, conclusionOf, evidenceOf } from "./finding.ts";
-import { coincidence } from "./quarantine-item.ts";
 
 const failed = (server: string): RequestHop => ({
   kind: "failed",
@@ -63,31 +62,6 @@ test("the check of a request that an older regulator withheld is taken from its 
   const row = { ...caseOf({ blamed: false, trace: { hops: [failed("s1"), answered] } }), check: "closed-before" };
   expect(evidenceOf(row)).toMatchObject({ check: "conserves", status: 503 });
   expect(classify(row).finding).toBe("unproved");
-});
-
-describe("coincidence", () => {
-  test("a request that failed on several servers and passed on none is at fault, however often its server was discarded", () => {
-    expect(coincidence([failed("s1"), run("s2", "malformed"), run("s3", "malformed")], "s1", 4)).toEqual({
-      acceptedElsewhere: false,
-      sentence: "It failed on 3 different servers (s1, s2, s3): the request is at fault.",
-    });
-  });
-
-  test("a pass elsewhere, or other failures on the server, point to the server", () => {
-    expect(coincidence([failed("s1"), run("s2", "innocent")], "s1", 1).acceptedElsewhere).toBe(true);
-    expect(coincidence([failed("s1")], "s1", 4)).toMatchObject({
-      acceptedElsewhere: null,
-      sentence: expect.stringContaining("discarded 4 times"),
-    });
-  });
-
-  test("a request that never ran or has no records gets no explanation", () => {
-    expect(coincidence([], "", 0).sentence).toContain("stopped at admission");
-    expect(coincidence([], "s1", 1)).toMatchObject({
-      acceptedElsewhere: null,
-      sentence: expect.stringContaining("no result from another server"),
-    });
-  });
 });
 
 test("a review reports that other inputs fail too only if dry runs have shown that", () => {

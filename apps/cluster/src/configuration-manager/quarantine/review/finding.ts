@@ -88,7 +88,7 @@ function lastFailure(hops: readonly RequestHop[]): Pick<Evidence, "check" | "det
 }
 
 /** The servers on which it failed, in attempts and in shadow runs. */
-export function failedOn(hops: readonly RequestHop[]): string[] {
+function failedOn(hops: readonly RequestHop[]): string[] {
   const servers = hops.flatMap((hop) =>
     hop.kind === "failed" || (hop.kind === "shadowEnded" && hop.judgement === "malformed") ? [hop.server] : [],
   );

@@ -1,13 +1,13 @@
-/** Builds the eight evidence blocks for a quarantine review from the request's record and its context. */
+/** Builds the evidence for a quarantine review from the request's record and its context. */
 import { type ContractJson, operationOf } from "@redoubt/application/internal";
 import type { ManagerStore, QuarantineBrief, QuarantineRow } from "@redoubt/database";
 import { quarantineReasonOf } from "@redoubt/protocol";
-import { findings, isDecided, type RequestHop, stopText } from "@redoubt/shared";
+import { findings, isDecided, stopText } from "@redoubt/shared";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { StateLink } from "../../links/state-link.ts";
 import { type DeclaredChanges, declaredChanges } from "./evidence/declared-changes.ts";
 import { differenceOf } from "./difference.ts";
-import { conclusionOf, type Evidence, evidenceOf, failedOn } from "./finding.ts";
+import { conclusionOf, type Evidence, evidenceOf } from "./finding.ts";
 import {
   claimOf,
   lastStepOf,
@@ -70,7 +70,7 @@ export async function laterRunOf(store: ManagerStore, row: QuarantineBrief): Pro
   return { runsAs, outcome: outcome as ReviewOutcome, replyStatus, by: job.by, at: job.at.toISOString() };
 }
 
-export interface ItemParts extends BaseParts<"cluster" | "database" | "registry" | "state"> {
+export interface ItemParts extends BaseParts<"cluster" | "database" | "state"> {
   readonly contract: ContractJson;
 }
 
@@ -100,7 +100,6 @@ export async function quarantineItem(
       sentence: verdictSentence(row, evidence),
       at: row.at.toISOString(),
       source: quarantineReasonOf(row.reason),
-      testers: failingTesters(evidence),
     },
     request: {
       method: operation?.route?.method ?? "POST",
@@ -117,21 +116,12 @@ export async function quarantineItem(
       attempts: row.attempt,
       objects: await objectsOf(parts, row, declared?.objects ?? [], evidence.executionServer !== ""),
       others: declared?.others ?? null,
-      reply: { status: null, released: false, leakFindings: row.reason === "leak" ? [evidence.detail] : [] },
     },
-    confidence: await confidenceOf(parts, row, evidence),
     history: await historyOf(parts, row),
     replay: replayOf(row, evidence),
     who: whoOf(row),
   };
 }
-
-/** The servers that returned a failing verdict. */
-const failingTesters = ({ hops }: Evidence): string[] => [
-  ...new Set(
-    hops.flatMap((hop) => ("verdict" in hop && hop.verdict?.kind === "fail" && "server" in hop ? [hop.server] : [])),
-  ),
-];
 
 export function verdictSentence({ reason }: QuarantineRow, { check, detail }: Evidence): string {
   if (check === "request-cancelled" && detail.startsWith("cancelled by ")) return `It had no effect, and was ${detail}`;
@@ -197,53 +187,6 @@ export function versionsOfRequest(
   return [...versions.values()].sort((left, right) => left.number - right.number || left.epoch - right.epoch);
 }
 
-async function confidenceOf(
-  { database, registry }: ItemParts,
-  row: QuarantineRow,
-  { executionServer, hops, diagnosis, blamed }: Evidence,
-): Promise<QuarantineItem["confidence"]> {
-  const incidents = await database.answering((store) => store.incidents.list({ limit: 500, openOnly: false }));
-  const failures = incidents.filter(
-    ({ kind, subject }) => kind === "server-discarded" && subject === executionServer,
-  ).length;
-  const view = registry.server(executionServer);
-  const { acceptedElsewhere, sentence } = coincidence(hops, executionServer, failures);
-  const { title, proof } = conclusionOf(row);
-  return {
-    executionServerFailures: failures,
-    executionServerState: view?.state ?? "unknown",
-    acceptedElsewhere,
-    sentence: diagnosis || !blamed ? [title, ...proof].join(" ") : sentence,
-  };
-}
-
-/** Evidence on whether the failure was a coincidence: where the request failed and whether it ever passed. Pure. */
-export function coincidence(
-  hops: readonly RequestHop[],
-  executionServer: string,
-  failures: number,
-): { readonly acceptedElsewhere: boolean | null; readonly sentence: string } {
-  const judged = hops.flatMap((hop) => (hop.kind === "shadowEnded" ? [hop.judgement] : []));
-  const servers = failedOn(hops);
-  const passed = judged.includes("innocent");
-  const acceptedElsewhere = passed ? true : judged.includes("malformed") ? false : null;
-  if (passed) return { acceptedElsewhere, sentence: "It passed in a shadow run: look at the servers it failed on." };
-  if (servers.length > 1)
-    return {
-      acceptedElsewhere,
-      sentence: `It failed on ${servers.length} different servers (${servers.join(", ")}): the request is at fault.`,
-    };
-  if (acceptedElsewhere === false)
-    return { acceptedElsewhere, sentence: "It failed again in a fresh process: the request is at fault." };
-  if (failures > 1)
-    return {
-      acceptedElsewhere,
-      sentence: `${executionServer} was discarded ${failures} times: the server may be at fault.`,
-    };
-  if (executionServer === "") return { acceptedElsewhere, sentence: "It was stopped at admission." };
-  return { acceptedElsewhere, sentence: `It failed on ${executionServer}; there is no result from another server.` };
-}
-
 async function historyOf({ database }: ItemParts, row: QuarantineRow): Promise<QuarantineItem["history"]> {
   const { signatureGroup, payloadKey } = row;
   const alike = signatureGroup === null ? { payloadKey } : { signatureGroup };
@@ -259,7 +202,7 @@ async function historyOf({ database }: ItemParts, row: QuarantineRow): Promise<Q
     for (const item of items) {
       if (item.requestId === row.requestId || similar.has(item.requestId)) continue;
       const { requestId, operation, at, state: outcome, stateTitle } = toSummary(item);
-      similar.set(requestId, { requestId, operation, at, log: "L1", relation, outcome, stateTitle });
+      similar.set(requestId, { requestId, operation, at, relation, outcome, stateTitle });
     }
   };
   note(bySignature.items, signatureGroup === null ? "same payload" : "same signature");
@@ -285,8 +228,6 @@ function replayOf(row: QuarantineRow, { hops, check }: Evidence): QuarantineItem
     outcome: last.judgement === "malformed" && row.reason === "crash" ? "crashed again" : outcome,
     executionServer: servers.join(", "),
     check: last.judgement === "malformed" ? check : null,
-    stateDifference: [],
-    replyStatus: null,
     sentence: `Run again alone, on the same versions, on ${servers.join(" and ")}: ${words}. ${last.detail}`.trim(),
   };
 }

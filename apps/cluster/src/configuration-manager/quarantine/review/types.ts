@@ -197,8 +197,7 @@ export interface SimilarRequest {
   requestId: string;
   operation: string;
   at: string;
-  log: "L1" | "L2";
-  relation: "same signature" | "same payload" | "same host" | "same client" | "near duplicate";
+  relation: "same signature" | "same payload" | "same host" | "same client";
   outcome: string;
   stateTitle: string;
 }
@@ -209,14 +208,6 @@ export interface ShadowRun {
   outcome: "failed again" | "passed" | "crashed again" | "not run";
   executionServer: string | null;
   check: string | null;
-  stateDifference: {
-    object: string;
-    field: string;
-    before: string;
-    after: string;
-    allowed: boolean;
-  }[];
-  replyStatus: number | null;
   sentence: string;
 }
 
@@ -234,14 +225,13 @@ export interface QuarantineItem extends QuarantineSummary {
   runOf: string | null;
   /** The fields that its rule reads, its check names, or learning found. The last need the right to read payloads. */
   offendingFields: string[];
-  /** Block 1: one sentence that says what failed and where it came from. */
+  /** One sentence that says what failed and where it came from. */
   verdict: {
     sentence: string;
     at: string;
     source: QuarantineReason;
-    testers: string[];
   };
-  /** Block 2: the request without its payload, which needs a separate call and permission. */
+  /** The request without its payload, which needs a separate call and permission. */
   request: {
     method: string;
     route: string;
@@ -253,23 +243,14 @@ export interface QuarantineItem extends QuarantineSummary {
     sizeBytes: number;
     contentType: string;
   };
-  /** Block 3: what the execution did. */
+  /** What the execution did. */
   did: {
     executionServer: string | null;
     attempts: number;
     objects: ObjectTouched[];
     /** What else it may change, in words. Null if its objects are not known at all. */
     others: string[] | null;
-    reply: { status: number | null; released: boolean; leakFindings: string[] };
   };
-  /** Block 4: evidence on whether the failure was a coincidence. */
-  confidence: {
-    executionServerFailures: number;
-    executionServerState: string;
-    acceptedElsewhere: boolean | null;
-    sentence: string;
-  };
-  /** Block 5. */
   history: {
     sameSignature: number;
     sameHost: number;
@@ -278,9 +259,9 @@ export interface QuarantineItem extends QuarantineSummary {
   };
   /** The requests with this payload, this one included, oldest first: at most 500, undecided ones before others. */
   samePayload: QuarantineSummary[];
-  /** Block 6; null when no shadow run was made. */
+  /** Null when no shadow run was made. */
   replay: ShadowRun | null;
-  /** Block 7: a description of each action's effects. */
+  /** A description of each action's effects. */
   consequences: {
     release: string[];
     rerun: string[];
@@ -290,7 +271,6 @@ export interface QuarantineItem extends QuarantineSummary {
     reopen: string[];
     nothing: string[];
   };
-  /** Block 8. */
   who: {
     claimedBy: string | null;
     claimedUntil: string | null;

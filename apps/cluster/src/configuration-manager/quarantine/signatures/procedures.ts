@@ -22,7 +22,6 @@ export const signatureProcedures = (signatures: Signatures, backtests: Backtests
   screened: read("metadata.read")
     .input(z.object({ requestIds: z.array(requestIdInput).max(SCREENED_IDS_MAX) }))
     .query(({ input }) => signatures.screened(input.requestIds)),
-  switches: read("metadata.read").query(() => signatures.pauses),
   pause: change("defence.pause", pauseInput, ({ what, paused, reason }) => ({
     subject: what,
     reason,

@@ -20,6 +20,7 @@ import type { HostReach } from "./host-reach.ts";
 import { ManagerLease } from "./lease.ts";
 import { StateSeal, StateWriter } from "./sealed-state.ts";
 import { SharedFiles } from "./shared-files.ts";
+import { singleFlight } from "../../../runtime/async/promises.ts";
 
 /** EX_TEMPFAIL. */
 const LEASE_LOST = 75;
@@ -50,7 +51,10 @@ export class Candidate {
   readonly #relay: RelayParts;
   #filesStamp = "";
   #memoryStamp = "";
-  #isCheckingAuth = false;
+  readonly #admitLogins = singleFlight(async () => {
+    const { auth } = externalDatabases(this.#parts.server.environment.data);
+    if (auth !== undefined) await this.#parts.guards.auth.admit(auth);
+  });
   #problem: string | undefined;
   #failingSinceMs = 0;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
@@ -154,18 +158,9 @@ export class Candidate {
 
   /** Also keeps this host's records current, for the day on which it is the only one left. */
   async #admitDatabases(): Promise<void> {
-    const { server, url, guards } = this.#parts;
-    await guards.manager.admit(url);
-    const { auth } = externalDatabases(server.environment.data);
-    if (auth === undefined || this.#isCheckingAuth) return;
-    this.#isCheckingAuth = true;
+    await this.#parts.guards.manager.admit(this.#parts.url);
     // The active manager reports the login database, and no lease waits for it.
-    void guards.auth
-      .admit(auth)
-      .catch(() => undefined)
-      .finally(() => {
-        this.#isCheckingAuth = false;
-      });
+    void this.#admitLogins();
   }
 
   async #copyFiles(): Promise<void> {
