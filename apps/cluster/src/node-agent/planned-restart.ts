@@ -1,6 +1,6 @@
 /**
  * An upgrade that restarts all servers at once announces it to the agents in a file. They then start the console last,
- * which leaves the CPUs to the servers that the first reply needs.
+ * which leaves the CPUs to the servers that the first reply needs, and start those without waiting for the manager.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -22,9 +22,13 @@ export const endRestart = (data: string): void => rmSync(dataLayout(data).planne
 /** The exit code of a manager that restarts because its database was replaced. It is no crash. */
 export const MANAGER_RESTARTS = 76;
 
+export function isRestartAnnounced(data: string): boolean {
+  const announcedAt = tryOr(() => Number(readFileSync(dataLayout(data).plannedRestart, "utf8")), 0);
+  // The clock may have been set back.
+  return Math.abs(Date.now() - announcedAt) < DEFERRAL_MAX_MS;
+}
+
 /** Resolves when the process may start. */
 export async function awaitTurn(data: string, name: string): Promise<void> {
-  const announcedAt = (): number => tryOr(() => Number(readFileSync(dataLayout(data).plannedRestart, "utf8")), 0);
-  // The clock may have been set back.
-  while (name === "console" && Math.abs(Date.now() - announcedAt()) < DEFERRAL_MAX_MS) await pause(POLL_MS);
+  while (name === "console" && isRestartAnnounced(data)) await pause(POLL_MS);
 }

@@ -10,6 +10,7 @@ import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import type { AgentHost } from "./agent-host.ts";
 import { fetchBundle, hasBundle, keepHostFiles, writePrivate } from "./fetched-files.ts";
+import { isRestartAnnounced } from "./planned-restart.ts";
 
 const CALL_TIMEOUT_MS = 5_000;
 const RETRY_MS = 500;
@@ -78,7 +79,9 @@ export class Supplies {
     const { host, server } = this.#parts;
     // At a cold start no manager answers, so a manager starts with what it has.
     const isManager = component === "configuration-manager";
-    const mayWait = !isManager || !existsSync(server.layout.clusterFile);
+    // So does every server after an upgrade's restart, because its files were current a moment ago.
+    const isCurrent = existsSync(server.layout.fetchedFiles) && isRestartAnnounced(server.environment.data);
+    const mayWait = isManager ? !existsSync(server.layout.clusterFile) : !isCurrent;
     if (host.isJoined && WITH_SECRETS.includes(component) && mayWait) await this.#fetchFiles();
     const first = settings.application ?? readClusterFile(server.environment.data)?.application;
     if (first !== undefined) await this.#bundle(first);
