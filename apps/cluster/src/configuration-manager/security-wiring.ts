@@ -22,7 +22,7 @@ export type Security = ReturnType<typeof securityOf>;
 export function securityOf(base: Base, replication: Replication, application: Application, alerts: Alerts) {
   const { server, cluster, contract, database, memory, feed, incidents, jobs, staff } = base;
   const { nodes, agents, registry, membership, regulator, state } = base;
-  const { gate, joining, control, lostWithout, restartProblem } = replication;
+  const { gate, joining, control, restartProblem } = replication;
   const { applications } = application;
   const { history } = application.storedData;
   const blocks = new Blocks({ database, regulator, exemptAddresses: () => neverBlocked(cluster) });
@@ -57,7 +57,7 @@ export function securityOf(base: Base, replication: Replication, application: Ap
       joining,
       clients,
       alerts,
-      lostWithout,
+      gate,
       restartProblem,
     }),
     convictions: new Convictions({

@@ -51,7 +51,7 @@ function startManager() {
     agents: { ask },
     registry: { node, servers: [] },
     server: { environment: { data: scratch.path }, layout: dataLayout(scratch.path) },
-    lostWithout: () => world.lost,
+    gate: { obstacleTo: () => (world.lost ? { detail: world.lost } : undefined) },
     joining: { lockOut: (name: string) => nodes.setLockedOut(name, true), withdrawInvitations: () => undefined },
     restartProblem: async () => undefined,
     membership: { replace: () => events.push("restart") },

@@ -24,6 +24,7 @@ import type { RotationStatus } from "./types.ts";
 import { done, type Job, LOST, type Status } from "../jobs/job.ts";
 import type { JobRunner, Jobs } from "../jobs/runner.ts";
 import type { Joining } from "../nodes/joining.ts";
+import type { DisruptionGate } from "../../membership/disruption-gate.ts";
 import type { RestartCheck } from "../rejuvenation/restart-check.ts";
 
 /** Time for which a host must be down before a rotation of the authority continues without it. @limit Hosts */
@@ -33,7 +34,7 @@ export interface RotationParts extends RolloutParts {
   readonly cluster: ClusterFile;
   readonly memory: MemoryPart<"rotation">;
   /** Why the cluster could not serve without these nodes. */
-  readonly lostWithout: (nodes: readonly string[]) => string | null;
+  readonly gate: Pick<DisruptionGate, "obstacleTo">;
   readonly jobs: JobRunner;
   readonly joining: Pick<Joining, "lockOut" | "withdrawInvitations">;
   readonly restartProblem: RestartCheck;
@@ -161,11 +162,14 @@ export class Rotation {
 
   /** Why a rotation cannot lock out these nodes. Only a new authority keeps a host with old secrets from coming back. */
   #whyNeeded(down: readonly string[], groups: readonly SecretGroup[]): string | undefined {
-    const { cluster, nodes, lostWithout } = this.#parts;
+    const { cluster, nodes, registry, gate } = this.#parts;
     if (cluster.kubernetes || down.some((node) => nodes.isHere(node))) return "its agent must get the new secrets";
     if (!groups.includes("authority")) return "only a rotation that includes the authority can leave a host out";
-    const lockedOut = nodes.all.map(({ name }) => name).filter((name) => nodes.isLockedOut(name));
-    return lostWithout([...down, ...lockedOut]) ?? undefined;
+    const lost = registry.servers.filter(({ node }) => down.includes(node) || nodes.isLockedOut(node));
+    const serversOf = (group: string) => lost.flatMap(({ server, component }) => (component === group ? server : []));
+    return (
+      gate.obstacleTo(serversOf("state-master"), "rebuild") ?? gate.obstacleTo(serversOf("state-replica"), "rebuild")
+    )?.detail;
   }
 
   async #step(job: Job<null>, services: RotationServices): Promise<Status> {
