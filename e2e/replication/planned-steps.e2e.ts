@@ -70,7 +70,7 @@ const blockedBy = (kind: string, server: string): Promise<string> =>
   until(`the ${kind} waits for ${server}`, LIMIT_MS, async () => {
     const { activity } = (await api.jobs.list.query()).find((job) => job.kind === kind) ?? {};
     const { detail = "" } = (await cluster.status()).actions?.find((action) => action.kind === kind) ?? {};
-    expect([activity, detail]).toEqual(["blocked", expect.stringContaining(`${server}, which was stopped`)]);
+    expect([activity, detail]).toEqual(["blocked", expect.stringContaining(`${server} was stopped`)]);
     return detail;
   });
 

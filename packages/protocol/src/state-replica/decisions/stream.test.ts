@@ -308,7 +308,10 @@ describe("after a restart from the journal", () => {
     member.change(holder.change(balance("a", 2), {}));
     expect(member.answers()).toEqual([]);
     expect(member.refusals()).toEqual([]);
-    member.decide(slot(4, opened(4)), slot(5, settled(4)));
+    member.decide(slot(4, opened(4)));
+    expect(member.core.awaitsEpoch).toBe(true);
+    member.decide(slot(5, settled(4)));
+    expect(member.core.awaitsEpoch).toBe(false);
     holder.newEpoch();
     member.change(holder.change(balance("b", 4), {}));
     expect(member.answers()).toHaveLength(1);

@@ -53,7 +53,9 @@ export class Rollout {
     if (pending.length === 0) return done("every server uses the new values");
     const blocked = pending.find(({ state }) => state === "blocked");
     const state = blocked ? "blocked" : pending.some((each) => each.state === "waiting") ? "working" : "queued";
-    const detail = pending.map((each) => `${each.server}: ${each.detail}`).join(". ");
+    const serversWith = (text: string) => pending.flatMap((each) => (each.detail === text ? each.server : []));
+    const details = [...new Set(pending.map((each) => each.detail))];
+    const detail = details.map((text) => `${serversWith(text).join(", ")}: ${text}`).join(". ");
     const subject = blocked && (this.#obstacles.get(blocked.server)?.subject ?? blocked.server);
     return (!this.isRestarting && this.jobs.obstacle()) || { state, detail, subject };
   }
