@@ -16,7 +16,7 @@ const REPLICAS = [1, 2, 3, 4, 5].map((number) => `state-replica-${number}`);
 
 const cluster = useCluster();
 const random = seededRandom(countFrom("E2E_SEED", 1));
-const { checkHistory } = useRecordedLoad(cluster, { first: 451, last: 500, callers: 8, ratePerSecond: 60 });
+const { load, checkHistory } = useRecordedLoad(cluster, { first: 451, last: 500, callers: 8, ratePerSecond: 60 });
 
 const logOf = (server: string): string => readFileSync(join(cluster.data, "logs", `${server}.log`), "utf8");
 const completions = (): number => REPLICAS.map(logOf).join().split("this replica holds all history").length - 1;
@@ -39,6 +39,27 @@ const grown = check("two replicas join from a snapshot, and then replace it with
       expect(existsSync(join(await journalOf(cluster, server), name)), `${name} of ${server}`).toBe(false);
 });
 
+const switched = check("a replica switches journals while none is spare, and no request fails", [grown], async () => {
+  const [joiner = "", ...others] = REPLICAS;
+  const stopped = others.slice(0, 2);
+  const before = completions();
+  await (await wipeReplica(cluster, joiner))(LIMIT_MS);
+  for (const server of stopped) await cluster.api.servers.end.mutate({ server, force: true, reason: "test" });
+  await until(
+    "only a quorum is left",
+    LIMIT_MS,
+    async () => (await cluster.status()).degrees["state-replica"].live === 3,
+  );
+  expect(completions(), "the switch is still to come").toBe(before);
+  load.refusals = [];
+  await until("the switch", LIMIT_MS, () => completions() > before);
+  await load.answers(100, LIMIT_MS);
+  expect(load.refusals).toEqual([]);
+  for (const server of stopped) await cluster.api.servers.start.mutate({ server, reason: "test" });
+  await cluster.holdsHistory(LIMIT_MS);
+  return `messages were held for ${logOf(joiner).match(/"pausedMs":(\d+)/)?.[1]} ms`;
+});
+
 async function killOne(joiner: string): Promise<void> {
   // The moment is meant to be arbitrary.
   await pause(random.below(3_000));
@@ -50,7 +71,7 @@ async function killOne(joiner: string): Promise<void> {
 
 const killed = check(
   `replicas lose their disks in turn, and ${KILLS} processes are killed meanwhile`,
-  [grown],
+  [grown, after([switched])],
   async () => {
     const before = completions();
     for (let round = 0; round * KILLS_PER_JOIN < KILLS; round++) {

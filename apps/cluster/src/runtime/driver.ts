@@ -11,12 +11,11 @@ import {
   type CheckpointedEffect,
   type Core,
   DAMAGED,
-  type DamagedRecord,
   type SendEffect,
   StoreDamagedError,
 } from "@redoubt/protocol";
 import type { Draft } from "@redoubt/shared";
-import type { Journal } from "../adapters/journal/index.ts";
+import type { Journal, ReplayedBatch } from "../adapters/journal/index.ts";
 import { type CheckpointOptions, type OnReplayed, Checkpoints } from "./checkpoints/checkpoints.ts";
 import type { RecordCodec } from "./record-codec.ts";
 
@@ -77,6 +76,7 @@ interface Waiting<Effect> {
   readonly written: number;
 }
 
+type Loaded = Readonly<{ durable: unknown[]; replayed: number; damaged: number; replayMs: number }>;
 type ReadEffect = Extract<JournalEffect, { kind: "readRecord" }>;
 type RepairEffect = Extract<JournalEffect, { kind: "repairRecord" }>;
 
@@ -103,6 +103,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   #isPaused = false;
   #isAwaitingStore = false;
   readonly #checkpoints: Checkpoints | undefined;
+  #loading: Promise<Loaded> | undefined;
   steps = 0;
 
   constructor(parts: DriverParts<Input, Effect>) {
@@ -113,16 +114,35 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     }
   }
 
-  /** Replays the journal (from the last checkpoint on, for a core that makes them) and starts the core. */
+  /** Replays the journal, from the last checkpoint on for a core that makes them. Later calls get the same result. */
+  load(): Promise<Loaded> {
+    const { core, isCurrent } = this.#parts;
+    const load = async (): Promise<Loaded> => {
+      const startedAt = performance.now();
+      const loaded = isCurrent
+        ? { durable: [], replayed: 0, damaged: 0 }
+        : await (isCheckpointed(core) ? this.#replayInBatches() : this.#readAll());
+      return { ...loaded, replayMs: performance.now() - startedAt };
+    };
+    this.#loading ??= load();
+    return this.#loading;
+  }
+
+  /** Loads the core if necessary, and starts it. */
   async start(): Promise<{ records: number; replayed: number; damaged: number; replayMs: number }> {
-    const startedAt = performance.now();
-    const { core, journal } = this.#parts;
-    const { durable, ...counts } = this.#parts.isCurrent
-      ? { durable: [], replayed: 0, damaged: 0 }
-      : await (isCheckpointed(core) ? this.#replayInBatches() : this.#readAll());
+    const { durable, replayMs, ...counts } = await this.load();
+    const startedAt = performance.now() - replayMs;
     this.#feed({ kind: "start", durable });
     this.#checkpoints?.begin();
-    return { records: journal?.records ?? 0, ...counts, replayMs: performance.now() - startedAt };
+    return { records: this.#parts.journal?.records ?? 0, ...counts, replayMs: performance.now() - startedAt };
+  }
+
+  /** Also for records that are appended to the journal between {@link load} and {@link start}. */
+  async replayMore({ first, payloads }: ReplayedBatch): Promise<void> {
+    const { codec } = this.#parts;
+    const records = payloads.map((payload): unknown => (payload ? this.#recorded(codec.decode(payload)) : DAMAGED));
+    this.#feed({ kind: "replay", first, records });
+    await this.#checkpoints?.replayed();
   }
 
   async #readAll() {
@@ -151,16 +171,11 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     }
     if (checkpoint) this.#feed({ kind: "restore", checkpoint: checkpoint.parts, through: checkpoint.through });
     let [replayed, damaged] = [0, 0];
-    await journal?.replay(from, ({ first, payloads }) => {
-      const records = payloads.map((payload): unknown | DamagedRecord => {
-        if (payload !== undefined) return this.#recorded(this.#parts.codec.decode(payload));
-        damaged += 1;
-        return DAMAGED;
-      });
-      replayed += records.length;
-      this.#feed({ kind: "replay", first, records });
-      onReplayed?.(journal.bytesFrom(first + records.length));
-      return this.#checkpoints?.replayed();
+    await journal?.replay(from, async (batch) => {
+      replayed += batch.payloads.length;
+      damaged += batch.payloads.filter((payload) => payload === undefined).length;
+      await this.replayMore(batch);
+      onReplayed?.(journal.bytesFrom(batch.first + batch.payloads.length));
     });
     onReplayed?.(0);
     return { durable: [], replayed, damaged };
@@ -222,9 +237,14 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   /** Stops accepting input, and takes a final checkpoint if the core supports them. */
   async stop(): Promise<void> {
     if (this.#stopped) return;
+    this.halt();
+    await this.#checkpoints?.end();
+  }
+
+  /** Stops without a checkpoint. */
+  halt(): void {
     this.#stopped = true;
     clearTimeout(this.#timer);
-    await this.#checkpoints?.end();
   }
 
   #step(input: Input): void {

@@ -105,10 +105,13 @@ export function openComponent(environment: ServerEnvironment): ComponentBasis {
  * Opens the server's journal. On a full disk the server stops acknowledging, pauses its links, reports the condition,
  * and resumes when there is space. On any other disk error it reports the error and exits, to restart from disk.
  */
-export async function openServerJournal(server: ServerProcess, retention: JournalRetention = {}): Promise<Journal> {
-  const { node, server: name } = server.environment;
+export async function openServerJournal(
+  server: ServerProcess,
+  retention: JournalRetention = {},
+  directory = server.layout.journal(server.environment.node, server.environment.server),
+): Promise<Journal> {
   const journal = await openJournal({
-    directory: server.layout.journal(node, name),
+    directory,
     ...retention,
     onShortage: (error) => {
       if (error) server.log.error({ error: error.message }, "the disk is full; writes are not acknowledged");

@@ -3,6 +3,7 @@ import { randomInt } from "node:crypto";
 import { statfsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import type { Journal } from "../adapters/journal/index.ts";
 import { DiskStore, isShortage } from "../adapters/store/disk-store.ts";
 import { STORE_FOLDER } from "../adapters/store/store-folder.ts";
 import { tryOr } from "../adapters/try-or.ts";
@@ -15,10 +16,14 @@ const RESTART_SPREAD_MS = 30_000;
 /** An unwritable store may hold this many commits' worth of rows in memory. */
 const UNWRITABLE_LOAD_MAX = 8;
 
-/** The journal must be open, because its lock also guards the store. Waits while the disk is full. */
-export async function openServerStore(server: ServerProcess, memoryBytes: number): Promise<DiskStore> {
-  const { log, layout, environment } = server;
-  const directory = join(layout.journal(environment.node, environment.server), STORE_FOLDER);
+/** The journal's lock also guards the store. Waits while the disk is full. */
+export async function openServerStore(
+  server: ServerProcess,
+  journal: Journal,
+  memoryBytes: number,
+): Promise<DiskStore> {
+  const { log } = server;
+  const directory = join(journal.directory, STORE_FOLDER);
   for (;;) {
     try {
       const store: DiskStore = await DiskStore.open({

@@ -200,7 +200,7 @@ async function openStorage({ server }: ComponentBasis) {
   const { log } = server;
   const memoryBytes = memoryBudgetOf(server.environment.settings, "masterMemoryMiB");
   const journal = await openServerJournal(server, { mayBeCut: true });
-  const store = await openServerStore(server, memoryBytes * (1 - CACHE_SHARE));
+  const store = await openServerStore(server, journal, memoryBytes * (1 - CACHE_SHARE));
   const cutter = new JournalCutter(journal, log);
   const file = new StateFile(journal, store, log, (through) => cutter.replaced(through));
   server.onStop(() => file.close());

@@ -22,6 +22,7 @@ import {
   createAcceptanceTesting,
 } from "../acceptance-test-server/acceptance-testing.ts";
 import type { Journal } from "../adapters/journal/index.ts";
+import type { DiskStore } from "../adapters/store/disk-store.ts";
 import { storeBytes } from "../adapters/store/store-folder.ts";
 import { applicationPorts } from "../applications/application-port.ts";
 import { memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
@@ -33,7 +34,6 @@ import { reportReplay } from "../server-base/replay-progress.ts";
 import { LimitWarnings } from "../server-base/limit-warnings.ts";
 import { openServerStore } from "../server-base/server-store.ts";
 import { ReplicaHistory } from "./horizon/replica-history.ts";
-import { finishSwitch } from "./joining/gathered-journal.ts";
 import { SuppliedSnapshots } from "./horizon/supplied-snapshots.ts";
 import { replicaCheckpoints } from "./replica-checkpoints.ts";
 import { readRetention, readScrubSettings } from "./replica-settings.ts";
@@ -86,9 +86,9 @@ const deriving =
     });
 
 /** A quarter of the memory budget caches hot objects, a sixteenth filters their names, and the store has the rest. */
-async function openCore({ server, settings, applications, hasher }: ComponentBasis) {
+async function openCore({ server, settings, applications, hasher }: ComponentBasis, journal: Journal) {
   const memoryBytes = memoryBudgetOf(server.environment.settings, "replicaMemoryMiB");
-  const store = await openServerStore(server, (11 * memoryBytes) / 16);
+  const store = await openServerStore(server, journal, (11 * memoryBytes) / 16);
   const supplied = new SuppliedSnapshots(store, hasher);
   const core = createStateReplica(
     {
@@ -115,15 +115,53 @@ export interface OpenReplica {
   readonly core: StateReplica;
   readonly journal: Journal;
   readonly driver: Driver<StateReplicaInput, StateReplicaEffect>;
+  readonly store: DiskStore;
+  /** Its test threads are still loading the application. */
+  readonly isStarting: () => boolean;
   readonly health: () => HealthPart;
   /** Also called when the process stops. */
   readonly close: () => Promise<void>;
 }
 
-async function openReplicaJournal({ server }: ComponentBasis): Promise<Journal> {
-  const { layout, environment } = server;
-  finishSwitch(layout.journal(environment.node, environment.server));
-  return openServerJournal(server, readRetention(environment.settings));
+interface Reporting {
+  readonly testing: AcceptanceTesting;
+  readonly supplied: SuppliedSnapshots;
+  readonly upkeep: StoreUpkeep;
+  readonly history: ReplicaHistory;
+  readonly limits: LimitWarnings;
+}
+
+function healthOf(
+  { core, journal, store, driver }: Pick<OpenReplica, "core" | "journal" | "store" | "driver">,
+  { testing, supplied, upkeep, history, limits }: Reporting,
+): () => HealthPart {
+  // A replica that has restarted does its share once it has a new epoch and its test threads, and has caught up.
+  let hasRejoined = false;
+  const isRejoining = (): boolean => {
+    hasRejoined ||= !core.awaitsEpoch && !testing.isStarting() && core.transfer.queuedSlots === 0;
+    return !hasRejoined;
+  };
+  return (): HealthPart => ({
+    ready: true,
+    role: core.transfer.state === "member" ? "member" : "learner",
+    applications: testing.versions(),
+    counters: {
+      steps: driver.steps,
+      appliedThrough: core.appliedThrough,
+      isRejoining: Number(isRejoining()),
+      tests: testing.started(),
+      objects: core.memory.objects,
+      storeBytes: storeBytes(store.directory),
+      suppliedObjects: supplied.writtenObjects,
+      erasedThrough: upkeep.erasedThrough,
+      ...journalCounters(journal),
+      ...scrubCounters(core),
+      ...history.counters(core),
+    },
+    processes: [],
+    limitWarnings: limits.take(),
+    policyReports: testing.takePolicyReports(),
+  });
 }
 
 /** Runs the steps once and in order, and then lets go of what they refer to. */
@@ -138,12 +176,16 @@ function closing(steps: (() => unknown)[]): () => Promise<void> {
   };
 }
 
-/** Resolves once the journal is replayed and the core has started. */
-export async function openReplica(basis: ComponentBasis, send: (effect: SendEffect) => void): Promise<OpenReplica> {
+/** Resolves once the journal in this folder is replayed. The caller starts the driver. */
+export async function openReplica(
+  basis: ComponentBasis,
+  folder: string,
+  send: (effect: SendEffect) => void,
+): Promise<OpenReplica> {
   const { server, applications, hasher } = basis;
   const { log } = server;
-  const journal = await openReplicaJournal(basis);
-  const { core, store, supplied } = await openCore(basis);
+  const journal = await openServerJournal(server, readRetention(server.environment.settings), folder);
+  const { core, store, supplied } = await openCore(basis, journal);
   const upkeep = new StoreUpkeep(store, core, log);
   const testing = createAcceptanceTesting(
     applications,
@@ -201,27 +243,7 @@ export async function openReplica(basis: ComponentBasis, send: (effect: SendEffe
     () => journal.close(),
   ]);
   server.onStop(close);
-  log.info(await driver.start(), "journal replayed");
-  const health = (): HealthPart => ({
-    ready: true,
-    role: core.transfer.state === "member" ? "member" : "learner",
-    applications: testing.versions(),
-    counters: {
-      steps: driver.steps,
-      appliedThrough: core.appliedThrough,
-      isRejoining: Number(core.awaitsEpoch || testing.isStarting()),
-      tests: testing.started(),
-      objects: core.memory.objects,
-      storeBytes: storeBytes(store.directory),
-      suppliedObjects: supplied.writtenObjects,
-      erasedThrough: upkeep.erasedThrough,
-      ...journalCounters(journal),
-      ...scrubCounters(core),
-      ...history.counters(core),
-    },
-    processes: [],
-    limitWarnings: limits.take(),
-    policyReports: testing.takePolicyReports(),
-  });
-  return { core, journal, driver, health, close };
+  await driver.load();
+  const health = healthOf({ core, journal, store, driver }, { testing, supplied, upkeep, history, limits });
+  return { core, journal, store, driver, isStarting: testing.isStarting, health, close };
 }

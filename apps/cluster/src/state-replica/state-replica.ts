@@ -6,8 +6,9 @@ import type { LoadedApplication } from "../applications/load-application.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { reportAdmission } from "../server-base/admission-report.ts";
 import { openComponent } from "../server-base/component.ts";
+import { finishSwitch, removeReplaced } from "./joining/gathered-journal.ts";
 import { HistoryGathering } from "./joining/history-gathering.ts";
-import { openReplica } from "./open-replica.ts";
+import { type OpenReplica, openReplica } from "./open-replica.ts";
 
 const EXIT_CODE = 74;
 
@@ -27,28 +28,37 @@ export async function runStateReplica(
   const send = (effect: SendEffect): void => {
     for (const message of seams.sent(effect)) server.send(effect.to, message);
   };
-  let replica = await openReplica(basis, send);
+  const journalFolder = server.layout.journal(environment.node, environment.server);
+  const open = (folder: string): Promise<OpenReplica> => openReplica(basis, folder, send);
+  const start = async (successor?: OpenReplica): Promise<OpenReplica> => {
+    if (!successor) finishSwitch(journalFolder);
+    const opened = successor ?? (await open(journalFolder));
+    server.log.info(await opened.driver.start(), "journal replayed");
+    removeReplaced(journalFolder).catch(({ message: error }) => server.log.warn({ error }, "old files were left"));
+    return opened;
+  };
+  let replica = await start();
   let masters: readonly ServerName[] = basis.settings.masters;
   const load = (loaded: LoadedApplication): void =>
     replica.driver.input({ kind: "loaded", application: createApplicationPort(loaded, hasher) });
-  /** To its peers this is a restart, except that messages wait in the links. */
-  const whileClosed = async (work: () => Promise<void>): Promise<void> => {
-    server.holdBack(true, "closed");
-    try {
-      await replica.close();
-      await work();
-    } finally {
-      replica = await openReplica(basis, send).catch((error: Error) => {
-        server.log.fatal({ error: error.message }, "the journal could not be opened again");
-        process.exit(EXIT_CODE);
-      });
-      applications.all.forEach(load);
-      replica.driver.input({ kind: "masters", masters });
-      server.holdBack(false, "closed");
-      server.healthChanged();
-    }
+  const serve = async (successor?: OpenReplica): Promise<void> => {
+    replica = await start(successor).catch((error: Error) => {
+      server.log.fatal({ error: error.message }, "the journal could not be opened again");
+      process.exit(EXIT_CODE);
+    });
+    applications.all.forEach(load);
+    replica.driver.input({ kind: "masters", masters });
+    server.healthChanged();
   };
-  const gathering = new HistoryGathering({ basis, replica: () => replica, masters: () => masters, whileClosed });
+  const gathering = new HistoryGathering({
+    basis,
+    journalFolder,
+    replica: () => replica,
+    masters: () => masters,
+    load: open,
+    serve,
+    holdMessages: (isHeld) => server.holdBack(isHeld, "closed"),
+  });
   server.onStop(() => gathering.close());
   applications.onLoaded(load);
   server.onServersOf("state-master", (names) => {

@@ -1,7 +1,7 @@
 /** A server's append-only journal. journal.ts states its guarantees, and segment-format.ts describes the files. */
 export { CheckpointDamagedError } from "./checkpoint-files.ts";
 export { type JournalDisk, realDisk } from "./disk.ts";
-export { Journal, openJournal } from "./journal.ts";
+export { Journal, openJournal, type ReplayedBatch } from "./journal.ts";
 export type { JournalOptions } from "./options.ts";
 export { readJournalDirectory } from "./recovery.ts";
 export { locateRecord, type RecordLocation } from "./segments/locate-record.ts";

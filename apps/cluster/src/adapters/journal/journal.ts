@@ -85,7 +85,8 @@ export class Journal {
   readonly #catalogue: SegmentCatalogue;
   readonly #reader: RecordReader;
   readonly #upkeep: Upkeep;
-  readonly #unlock: () => void;
+  #directory: string;
+  #unlock: () => void;
   /** How many records there were at opening. */
   readonly #recordsAtOpening: number;
   readonly #identity: string;
@@ -93,9 +94,11 @@ export class Journal {
 
   /** Use openJournal. */
   constructor(options: OpenOptions, open: OpenSegment, unlock: () => void) {
-    const { disk, directory, segmentBytes } = options;
+    const { disk, segmentBytes } = options;
+    const directory = (): string => this.#directory;
     const { header, end, offsets, catalogue } = open;
     this.#options = options;
+    this.#directory = options.directory;
     this.#unlock = unlock;
     this.#catalogue = catalogue;
     this.#recordsAtOpening = header.firstRecord + end.records;
@@ -144,6 +147,20 @@ export class Journal {
    */
   get identity(): string {
     return this.#identity;
+  }
+
+  get directory(): string {
+    return this.#directory;
+  }
+
+  /** Goes on in another folder. `move` may append and sync, and then renames the files. No upkeep runs meanwhile. */
+  moveTo(directory: string, move: () => Promise<void>): Promise<void> {
+    return this.#upkeep.inTurn(async () => {
+      await move();
+      this.#unlock();
+      this.#directory = directory;
+      this.#unlock = lockDirectory(directory);
+    });
   }
 
   /** The next record's number: the count of all records ever appended, including unwritten ones. */
@@ -200,7 +217,7 @@ export class Journal {
       header: { ...header, startChain: new Uint8Array(header.startChain), identity: new Uint8Array(header.identity) },
       kind,
     }));
-    return { directory: this.#options.directory, segments, records, chain: new Uint8Array(chain) };
+    return { directory: this.#directory, segments, records, chain: new Uint8Array(chain) };
   }
 
   /**
@@ -210,7 +227,7 @@ export class Journal {
    * Rejects with JournalDamagedError if a segment's header is wrong.
    */
   async replay(from: number, handler: (batch: ReplayedBatch) => void | Promise<void>): Promise<void> {
-    const { disk, directory } = this.#options;
+    const [{ disk }, { directory }] = [this.#options, this];
     let payloads: (Uint8Array | undefined)[] = [];
     let first = 0;
     let bytes = 0;
@@ -277,7 +294,7 @@ export class Journal {
 
   /** Removes the checkpoints that cover no more than the records below `number`. */
   removeCheckpoints(number: number): Promise<void> {
-    return removeCheckpoints(this.#options.disk, this.#options.directory, number);
+    return removeCheckpoints(this.#options.disk, this.#directory, number);
   }
 
   /**
@@ -295,7 +312,7 @@ export class Journal {
    * Rejects with system errors, leaving the older checkpoints in place.
    */
   async saveCheckpoint(owner: string, { through, parts }: CheckpointSource): Promise<WrittenCheckpoint> {
-    const { disk, directory } = this.#options;
+    const [{ disk }, { directory }] = [this.#options, this];
     return writeCheckpoint(disk, directory, owner, { through, parts, chain: await this.durableChainAt(through) });
   }
 
@@ -315,7 +332,7 @@ export class Journal {
 
   /** This owner's checkpoints of this journal, newest first, to be read part by part. */
   checkpoints(owner: string): AsyncIterable<FoundCheckpoint> {
-    const { disk, directory } = this.#options;
+    const [{ disk }, { directory }] = [this.#options, this];
     return findCheckpoints(disk, directory, owner, (through) => this.chainAt(through));
   }
 

@@ -49,7 +49,7 @@ export interface ReadRecord {
 
 export class RecordReader {
   readonly #disk: JournalDisk;
-  readonly #directory: string;
+  readonly #directory: () => string;
   readonly #catalogue: SegmentCatalogue;
   /** By segment number and kind. */
   readonly #files: RecentlyUsed<string, Promise<OpenFile>>;
@@ -58,7 +58,7 @@ export class RecordReader {
   readonly #readings = new Map<string, Promise<Buffer | undefined>>();
   #lastSlow: Promise<unknown> = Promise.resolve();
 
-  constructor(disk: JournalDisk, directory: string, catalogue: SegmentCatalogue) {
+  constructor(disk: JournalDisk, directory: () => string, catalogue: SegmentCatalogue) {
     this.#disk = disk;
     this.#directory = directory;
     this.#catalogue = catalogue;
@@ -200,7 +200,7 @@ export class RecordReader {
     let opening = this.#files.get(name);
     if (opening === undefined) {
       opening = this.#disk
-        .open(join(this.#directory, name), "r")
+        .open(join(this.#directory(), name), "r")
         .then((descriptor) => ({ descriptor, users: 0, isForgotten: false }));
       this.#files.add(name, opening);
       opening.catch(() => this.#files.delete(name));

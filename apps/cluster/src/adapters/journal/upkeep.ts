@@ -13,7 +13,7 @@ import type { SegmentClosing } from "./segments/segment-scan.ts";
 
 export interface UpkeepParts {
   readonly disk: JournalDisk;
-  readonly directory: string;
+  readonly directory: () => string;
   readonly catalogue: SegmentCatalogue;
   readonly reader: RecordReader;
   readonly retention: RetentionOptions;
@@ -38,7 +38,7 @@ export class Upkeep {
     this.#parts = parts;
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  inTurn<T>(work: () => Promise<T>): Promise<T> {
     this.#waiting++;
     const result = this.#last.then(() => {
       this.#waiting--;
@@ -50,7 +50,7 @@ export class Upkeep {
 
   /** See `repairRecord`. */
   repair(record: number, payload: Uint8Array): Promise<boolean> {
-    return this.#inTurn(async () => {
+    return this.inTurn(async () => {
       const { disk, directory, catalogue, reader, openClosing } = this.#parts;
       const entry = catalogue.find(record);
       if (entry === undefined) return false;
@@ -58,7 +58,7 @@ export class Upkeep {
       const closing = catalogue.closingOf(entry) ?? openClosing();
       if (record >= firstRecord + closing.records) return false;
       const place = { segmentNumber, kind: entry.kind, firstRecord, closing };
-      const done = await repairRecord(disk, directory, place, record, payload, this.#candidates);
+      const done = await repairRecord(disk, directory(), place, record, payload, this.#candidates);
       if (!done) return false;
       reader.forget(segmentNumber);
       if (this.#damaged.delete(segmentNumber)) this.archive();
@@ -74,7 +74,7 @@ export class Upkeep {
     if (this.#archiving || this.#closed || !isWanted) return;
     this.#archiving = true;
     const next = (): void => {
-      void this.#inTurn(() => this.#archiveOne()).then((more) => {
+      void this.inTurn(() => this.#archiveOne()).then((more) => {
         if (more && !this.#closed) next();
         else this.#archiving = false;
       });
@@ -86,12 +86,18 @@ export class Upkeep {
     const { disk, directory, catalogue, reader, retention, openSegment, onArchiveFailure } = this.#parts;
     if (this.#closed) return false;
     try {
-      const entry = await findDue(directory, catalogue, openSegment(), retention, this.#damaged);
+      const entry = await findDue(directory(), catalogue, openSegment(), retention, this.#damaged);
       if (entry === undefined) return false;
       const { segmentNumber } = entry.header;
       const isBehind = (): boolean => openSegment() - segmentNumber > retention.keepSegments + 1;
       try {
-        await archiveSegment(disk, directory, catalogue, entry, () => this.#closed || this.#waiting > 0 || isBehind());
+        await archiveSegment(
+          disk,
+          directory(),
+          catalogue,
+          entry,
+          () => this.#closed || this.#waiting > 0 || isBehind(),
+        );
       } catch (error) {
         if (error instanceof JournalDamagedError) this.#damaged.add(segmentNumber);
         else throw error;
@@ -107,19 +113,19 @@ export class Upkeep {
 
   /** Removes all segments that hold nothing but records below `record`, oldest first, or renames them with `suffix`. */
   cutBefore(record: number, suffix?: string): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.inTurn(async () => {
       const { disk, directory, catalogue, reader, openSegment } = this.#parts;
       for (;;) {
         const [first, second] = catalogue.entries;
         if (first === undefined || second === undefined || second.header.firstRecord > record) return;
         if (first.header.segmentNumber >= openSegment()) return;
         const { segmentNumber } = first.header;
-        const path = join(directory, fileNameOf({ segmentNumber, kind: first.kind }));
+        const path = join(directory(), fileNameOf({ segmentNumber, kind: first.kind }));
         await (suffix === undefined ? disk.remove(path) : disk.rename(path, path + suffix));
         catalogue.removeFirst();
         reader.forget(segmentNumber);
         // Deletions must reach the disk in order: a gap in the middle would look like a lost segment.
-        await disk.syncDirectory(directory);
+        await disk.syncDirectory(directory());
       }
     });
   }

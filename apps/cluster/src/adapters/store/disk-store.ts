@@ -36,7 +36,7 @@ export interface StoreOptions {
 }
 
 export class DiskStore implements RowStore {
-  readonly #options: StoreOptions;
+  #options: StoreOptions;
   #level: CheckedLevel;
   #changes = new Map<string, Row | null>();
   #changedBytes = 0;
@@ -273,6 +273,16 @@ export class DiskStore implements RowStore {
     await this.#level.close();
     removeStore(this.#options.directory);
     this.#level = await openLevel(this.#options);
+  }
+
+  /** Closes its files, has `move` rename their folder, and opens them there. Nothing may use the store meanwhile. */
+  moveTo(directory: string, move: () => void): Promise<void> {
+    return this.#inTurn(async () => {
+      await this.#level.close();
+      move();
+      this.#options = { ...this.#options, directory };
+      this.#level = await openLevel(this.#options);
+    });
   }
 
   /** Uncommitted rows are lost. */

@@ -45,9 +45,7 @@ const reasonOf = (error: unknown): string => (error instanceof Error ? error.mes
 
 export class ReplicaHistory {
   readonly #parts: HistoryParts;
-  readonly #folder: SnapshotFolder;
   readonly #recordsAtStart: number;
-  readonly #scratch: string;
   /** Work on files that has not ended. */
   readonly #working = new Set<Promise<unknown>>();
   #base: JournalBase | undefined;
@@ -65,8 +63,14 @@ export class ReplicaHistory {
   constructor(parts: HistoryParts) {
     this.#parts = parts;
     this.#recordsAtStart = parts.journal.records;
-    this.#folder = new SnapshotFolder(parts.journal.extent.directory);
-    this.#scratch = join(parts.journal.extent.directory, STORE_FOLDER, SCRATCH_FOLDER);
+  }
+
+  get #folder(): SnapshotFolder {
+    return new SnapshotFolder(this.#parts.journal.directory);
+  }
+
+  get #scratch(): string {
+    return join(this.#parts.journal.directory, STORE_FOLDER, SCRATCH_FOLDER);
   }
 
   /** Throws JournalDamagedError if records are missing that no snapshot replaces. */

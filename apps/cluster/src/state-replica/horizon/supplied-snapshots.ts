@@ -19,16 +19,20 @@ export class SuppliedSnapshots {
   writtenObjects = 0;
   readonly #store: DiskStore;
   readonly #hasher: Hasher;
-  readonly #directory: string;
-  readonly #folder: SnapshotFolder;
   readonly #supplies = new Map<Slot, Supply>();
 
   constructor(store: DiskStore, hasher: Hasher) {
     this.#store = store;
     this.#hasher = hasher;
-    this.#directory = join(store.directory, SUPPLIED_FOLDER);
-    this.#folder = new SnapshotFolder(this.#directory);
     rmSync(this.#directory, { recursive: true, force: true });
+  }
+
+  get #directory(): string {
+    return join(this.#store.directory, SUPPLIED_FOLDER);
+  }
+
+  get #folder(): SnapshotFolder {
+    return new SnapshotFolder(this.#directory);
   }
 
   open(slot: Slot, prefix: string): void {

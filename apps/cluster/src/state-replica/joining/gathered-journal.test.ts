@@ -2,17 +2,21 @@ import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFi
 import { join } from "node:path";
 import type { MissingHistory } from "@redoubt/protocol";
 import { expect, test } from "vitest";
-import { openJournal } from "../../adapters/journal/index.ts";
+import { openJournal, type ReplayedBatch } from "../../adapters/journal/index.ts";
+import { DiskStore } from "../../adapters/store/disk-store.ts";
 import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { recordCodec } from "../../runtime/record-codec.ts";
+import type { OpenReplica } from "../open-replica.ts";
 import {
   appendLater,
   commitSwitch,
   finishSwitch,
   gatheringFolder,
   prepareFolder,
+  removeReplaced,
   writeNote,
 } from "./gathered-journal.ts";
+import { handOver } from "./hand-over.ts";
 
 const scratch = useScratch();
 const missing: MissingHistory = { through: 7, identity: "own", firstRecord: 1, abandoned: [] };
@@ -96,7 +100,87 @@ test.each<[string, (own: string) => void]>([
   commitSwitch(own);
   interrupt(own);
   finishSwitch(own);
+  await removeReplaced(own);
   expect(readdirSync(own).sort()).toEqual(["0000000001.segment", "stamp.json", "store"]);
   expect(existsSync(join(own, "store", "gathered"))).toBe(true);
   expect(await recordsIn(own)).toEqual([identity, ...[1, 2, 8].map(promise)]);
+});
+
+/** A real journal and store, with a core that only notes what it replays. */
+async function replicaIn(directory: string, steps: string[]) {
+  const journal = await openJournal({ directory, segmentBytes: 4_096 });
+  const store = await DiskStore.open({ directory: join(directory, "store"), memoryBytes: 1 << 22 });
+  const replayed: unknown[] = [];
+  const replayMore = async ({ payloads }: ReplayedBatch) =>
+    void replayed.push(...payloads.map((each) => each && recordCodec.decode(each)));
+  const close = () => store.close().then(() => journal.close());
+  const driver = { replayMore, halt: () => steps.push("halt") };
+  return { journal, store, driver, replayed, isStarting: () => false, close } as unknown as OpenReplica & {
+    replayed: unknown[];
+  };
+}
+
+/** The replica stores a promise while its successor loads, and another just before it is halted. */
+async function handingOver(isCurrent: boolean, whenHeld: (own: string) => void = () => undefined) {
+  const own = join(scratch.path, "journal");
+  await gathered(own);
+  await append(own, [identity, promise(8)]);
+  const steps: string[] = [];
+  const old = await replicaIn(own, steps);
+  let serving: Awaited<ReturnType<typeof replicaIn>> | undefined = old;
+  const parts = {
+    journalFolder: own,
+    replica: () => old,
+    async load(folder: string) {
+      old.journal.append(recordCodec.encode(promise(9)));
+      const next = await replicaIn(folder, steps);
+      next.store.set("committed", Buffer.from("1"));
+      await next.store.commit();
+      next.store.set("changed", Buffer.from("2"));
+      steps.push("loaded");
+      return next;
+    },
+    async serve(successor?: OpenReplica) {
+      steps.push(successor ? "successor" : "reopen");
+      serving = successor as typeof old | undefined;
+    },
+    holdMessages(isHeld: boolean) {
+      steps.push(isHeld ? "hold" : "release");
+      if (isHeld) old.journal.append(recordCodec.encode(promise(10)));
+      if (isHeld) whenHeld(own);
+    },
+  };
+  const error = await handOver(parts, missing, () => isCurrent).then(
+    () => undefined,
+    ({ message }: Error) => message,
+  );
+  return { own, steps, serving, error };
+}
+
+test("messages are held only once the successor is loaded, and it goes on in the replica's folder with every record", async () => {
+  const { own, steps, serving } = await handingOver(true);
+  expect(steps).toEqual(["loaded", "hold", "halt", "successor", "release"]);
+  expect(serving?.replayed).toEqual([8, 9, 10].map(promise));
+  expect(["committed", "changed"].map((key) => String(serving?.store.get(key)))).toEqual(["1", "2"]);
+  await expect(openJournal({ directory: own })).rejects.toThrow("already open");
+  // Enough for new segments.
+  const later = Array.from({ length: 200 }, (_, index) => promise(11 + index));
+  for (const record of later) serving?.journal.append(recordCodec.encode(record));
+  await serving?.store.commit();
+  await serving?.close();
+  await removeReplaced(own);
+  expect(readdirSync(own).filter((name) => name.startsWith("history"))).toEqual([]);
+  expect(await recordsIn(own)).toEqual([identity, ...[1, 2, 8, 9, 10].map(promise), ...later]);
+});
+
+test("a replica whose journal has changed meanwhile goes on without holding a message", async () => {
+  const { steps, serving, error } = await handingOver(false);
+  await serving?.close();
+  expect([steps, error]).toEqual([["loaded"], "the replica's journal has changed meanwhile"]);
+});
+
+test("after a failure while messages are held, the replica's own journal is opened again with every record", async () => {
+  const { own, steps, error } = await handingOver(true, (folder) => rmSync(join(folder, "history", "gathering.json")));
+  expect([steps.slice(-2), error]).toEqual([["reopen", "release"], "the history has not been gathered yet"]);
+  expect(await recordsIn(own)).toEqual([identity, ...[8, 9, 10].map(promise)]);
 });

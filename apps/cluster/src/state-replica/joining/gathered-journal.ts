@@ -5,6 +5,7 @@
  *   history/            a journal with its store, and `gathering.json`
  *   history.complete/   it has all of the replica's records, so the replica's files are to be removed
  *   history.moving/     they are gone, and these are to be moved up
+ *   history.replaced/   the replica's former files, until they are deleted
  */
 import {
   closeSync,
@@ -17,6 +18,7 @@ import {
   renameSync,
   rmSync,
 } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type MissingHistory, type StateReplicaDurable, substituteRecord } from "@redoubt/protocol";
 import { z } from "zod";
@@ -26,6 +28,7 @@ import {
   type Journal,
   type JournalExtent,
   openJournal,
+  type ReplayedBatch,
   realDisk,
   StretchReader,
 } from "../../adapters/journal/index.ts";
@@ -63,13 +66,8 @@ export function prepareFolder(folder: string, missing: MissingHistory): void {
   writeNote(folder, missing);
 }
 
-/**
- * Appends the replica's records that the gathered journal does not have yet. They must be durable.
- * @returns how many there were
- */
+/** Opens the gathered journal for {@link copyLater}. */
 export async function appendLater(folder: string, missing: MissingHistory, extent: JournalExtent): Promise<number> {
-  const { records } = readNote(folder) ?? {};
-  if (records === undefined) throw new Error("the history has not been gathered yet");
   let fail: (error: Error) => void = () => undefined;
   const failed = new Promise<never>((_, reject) => {
     fail = reject;
@@ -78,30 +76,42 @@ export async function appendLater(folder: string, missing: MissingHistory, exten
   const onShortage = (error: Error | undefined): void => error && fail(error);
   const journal = await openJournal({ directory: folder, mayBeCut: true, onShortage, onFailure: fail });
   try {
-    const first = missing.firstRecord + journal.records - records;
-    if (journal.records < records || first > extent.records)
-      throw new Error("the gathered journal does not fit the replica's");
-    await Promise.race([copy(journal, missing, extent, first), failed]);
-    return extent.records - first;
+    return await Promise.race([copyLater(journal, missing, extent), failed]);
   } finally {
     await journal.close();
   }
 }
 
-async function copy(journal: Journal, missing: MissingHistory, extent: JournalExtent, first: number): Promise<void> {
+/**
+ * Appends the replica's records that the gathered journal does not have yet. They must be durable.
+ * @returns how many there were
+ */
+export async function copyLater(
+  journal: Journal,
+  missing: MissingHistory,
+  extent: JournalExtent,
+  onCopied?: (batch: ReplayedBatch) => Promise<void>,
+): Promise<number> {
+  const { records } = readNote(journal.directory) ?? {};
+  if (records === undefined) throw new Error("the history has not been gathered yet");
+  const from = missing.firstRecord + journal.records - records;
+  if (journal.records < records || from > extent.records)
+    throw new Error("the gathered journal does not fit the replica's");
   const reader = new StretchReader(realDisk, extent);
-  for (let number = first; number < extent.records; ) {
-    const { payloads } = await reader.read(number);
-    for (const read of payloads.slice(0, extent.records - number)) {
+  for (let number = from; number < extent.records; ) {
+    const batch = { first: journal.records, payloads: [] as Uint8Array[] };
+    for (const read of (await reader.read(number)).payloads.slice(0, extent.records - number)) {
       const substitute = substituteRecord(missing, number);
       const payload = substitute ? recordCodec.encode(substitute) : read;
       if (!payload) throw new CorruptRecordError(`record ${number} of the journal is corrupt`);
       journal.append(payload);
+      batch.payloads.push(payload);
       if (isMark(payload)) journal.endSegment();
       number++;
     }
-    await journal.sync();
+    await Promise.all([journal.sync(), onCopied?.(batch)]);
   }
+  return extent.records - from;
 }
 
 /** The replica's scrub has to repair it. What has been gathered is sound. */
@@ -128,26 +138,32 @@ function rename(folder: string, from: string, to: string): void {
   syncFolder(folder);
 }
 
-/** Both journals must be closed, and the gathered one must have all records. From here on, it is the replica's journal. */
+/** The replica's journal must be closed, and the gathered one must have all records. From here on, it is the replica's journal. */
 export const commitSwitch = (journalFolder: string): void => rename(journalFolder, GATHERING, COMPLETE);
 
-/** Call before the journal is opened. It can be interrupted at any point, and needs no free space. */
+/** Call before the journal is used. It can be interrupted at any point, and needs no free space. */
 export function finishSwitch(journalFolder: string): void {
   const pathOf = (...names: string[]): string => join(journalFolder, ...names);
-  if (![COMPLETE, MOVING, REPLACED].some((name) => existsSync(pathOf(name)))) return;
+  if (![COMPLETE, MOVING].some((name) => existsSync(pathOf(name)))) return;
   const unlock = lockDirectory(journalFolder);
   try {
     if (existsSync(pathOf(COMPLETE))) {
+      if (existsSync(pathOf(STORE_FOLDER))) removeFolder(pathOf(REPLACED));
       if (existsSync(pathOf(STORE_FOLDER))) renameSync(pathOf(STORE_FOLDER), pathOf(REPLACED));
-      for (const name of readdirSync(journalFolder).filter(isJournalFile)) rmSync(pathOf(name));
+      for (const name of readdirSync(journalFolder).filter(isJournalFile))
+        if (!tryOr(() => renameSync(pathOf(name), pathOf(REPLACED, name)) ?? true, false)) rmSync(pathOf(name));
       syncFolder(journalFolder);
       rename(journalFolder, COMPLETE, MOVING);
     }
     for (const name of existsSync(pathOf(MOVING)) ? readdirSync(pathOf(MOVING)) : [])
       if (name !== NOTE_FILE && name !== LOCK_FILE_NAME) renameSync(pathOf(MOVING, name), pathOf(name));
     syncFolder(journalFolder);
-    for (const name of [MOVING, REPLACED]) removeFolder(pathOf(name));
+    removeFolder(pathOf(MOVING));
   } finally {
     unlock();
   }
 }
+
+/** Deleting large files takes a while, so it is left until the replica serves again. */
+export const removeReplaced = (journalFolder: string): Promise<void> =>
+  rm(join(journalFolder, REPLACED), { recursive: true, force: true, maxRetries: 3 });

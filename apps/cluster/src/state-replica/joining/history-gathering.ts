@@ -8,10 +8,10 @@ import { confidentialDigests, mergedContract } from "../../acceptance-test-serve
 import { tryOr } from "../../adapters/try-or.ts";
 import { memoryBudgetOf } from "../../runtime/configuration/memory-budgets.ts";
 import { type ComponentBasis, firstRegulator } from "../../server-base/component.ts";
-import type { OpenReplica } from "../open-replica.ts";
 import { readRetention, readScrubSettings } from "../replica-settings.ts";
 import type { FromGatherer, GatherOrder, GatherResult, ToGatherer } from "./gather-thread.ts";
-import { appendLater, commitSwitch, gatheringFolder, prepareFolder, removeFolder } from "./gathered-journal.ts";
+import { gatheringFolder, prepareFolder, removeFolder } from "./gathered-journal.ts";
+import { handOver, type HandOverParts } from "./hand-over.ts";
 
 /** One file, as the servers' programs are (bundle-servers.mjs). */
 const PROGRAM = new URL("../../servers/gather-thread.cjs", import.meta.url);
@@ -20,24 +20,20 @@ const POLL_MS = 1_000;
 /** Replicas that join together are admitted within this time, and should get the CPU first. */
 const HEAD_START_MS = 3_000;
 const RETRY_MS = 10_000;
-/** So few records are copied and replayed in a moment, while the replica is closed. */
+/** The thread leaves at most about this many records to the replica's own thread. */
 const LAST_RECORDS_MAX = 1_000;
 /** A replica fetches no history while its disk has less free space than this. @limit Administration */
 const HISTORY_RESERVE_BYTES = 256 * 1024 * 1024;
 
-export interface GatheringParts {
+export interface GatheringParts extends HandOverParts {
   readonly basis: ComponentBasis;
-  readonly replica: () => OpenReplica;
   readonly masters: () => readonly ServerName[];
-  /** Closes the replica, does the work, and opens the replica again whether or not that succeeded. */
-  readonly whileClosed: (work: () => Promise<void>) => Promise<void>;
 }
 
 const nameOf = (missing: MissingHistory | undefined): string => `${missing?.identity} ${missing?.through}`;
 
 export class HistoryGathering {
   readonly #parts: GatheringParts;
-  readonly #journalFolder: string;
   readonly #folder: string;
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
@@ -47,10 +43,8 @@ export class HistoryGathering {
   #hasWaited = false;
 
   constructor(parts: GatheringParts) {
-    const { layout, environment } = parts.basis.server;
     this.#parts = parts;
-    this.#journalFolder = layout.journal(environment.node, environment.server);
-    this.#folder = gatheringFolder(this.#journalFolder);
+    this.#folder = gatheringFolder(parts.journalFolder);
     this.#running = this.#run();
   }
 
@@ -59,7 +53,7 @@ export class HistoryGathering {
   }
 
   get #hasSpace(): boolean {
-    const disk = tryOr(() => statfsSync(this.#journalFolder), undefined);
+    const disk = tryOr(() => statfsSync(this.#parts.journalFolder), undefined);
     return !disk || disk.bavail * disk.bsize >= HISTORY_RESERVE_BYTES;
   }
 
@@ -127,7 +121,7 @@ export class HistoryGathering {
     }
     this.#failures = 0;
     const { applications } = this.#parts.basis;
-    // With other confidential fields, the replica would have to rebuild its store while it is closed.
+    // With other confidential fields, the replica would have to rebuild the store on its own thread.
     const isCurrent = order.confidential.digest === confidentialDigests(applications.all).current;
     const isClose = (result.appended ?? Number.POSITIVE_INFINITY) <= LAST_RECORDS_MAX;
     if (isClose && isCurrent && this.#mayRun) await this.#switch(missing);
@@ -199,15 +193,7 @@ export class HistoryGathering {
   }
 
   async #switch(missing: MissingHistory): Promise<void> {
-    const startedAt = performance.now();
-    const { journal, core } = this.#parts.replica();
-    await this.#parts.whileClosed(async () => {
-      // The horizon may have passed the snapshot, and taken records that are still to be copied.
-      if (nameOf(core.missingHistory) !== nameOf(missing)) return;
-      await appendLater(this.#folder, missing, journal.extent);
-      commitSwitch(this.#journalFolder);
-    });
-    const pausedMs = Math.round(performance.now() - startedAt);
+    const pausedMs = await handOver(this.#parts, missing, () => nameOf(this.#missing) === nameOf(missing));
     if (!this.#missing) this.#parts.basis.server.log.info({ pausedMs }, "this replica holds all history");
   }
 

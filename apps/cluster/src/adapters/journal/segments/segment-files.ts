@@ -31,7 +31,7 @@ export function isShortage(error: unknown): boolean {
 
 export class SegmentFiles {
   readonly #disk: JournalDisk;
-  readonly #directory: string;
+  readonly #directory: () => string;
   readonly #segmentBytes: number;
   #descriptor: number;
   #header: SegmentHeader;
@@ -45,7 +45,7 @@ export class SegmentFiles {
   readonly #syncing = new Map<number, number>();
   readonly #retired = new Set<number>();
 
-  constructor(disk: JournalDisk, directory: string, segmentBytes: number, open: OpenSegment) {
+  constructor(disk: JournalDisk, directory: () => string, segmentBytes: number, open: OpenSegment) {
     this.#disk = disk;
     this.#directory = directory;
     this.#segmentBytes = segmentBytes;
@@ -74,7 +74,7 @@ export class SegmentFiles {
       !this.#prepareLate &&
       (block.offset + block.used) * 2 > this.#header.segmentBytes
     ) {
-      this.#prepared = prepareSegment(this.#disk, this.#directory, this.#segmentBytes);
+      this.#prepared = prepareSegment(this.#disk, this.#directory(), this.#segmentBytes);
       // A failed preallocation is retried when the file is needed.
       this.#prepared.catch(() => {
         this.#prepareLate = true;
@@ -103,11 +103,11 @@ export class SegmentFiles {
   async #changeOver(next: SegmentHeader): Promise<void> {
     // Everything of the old segment must be durable before the new one exists: recovery relies on it.
     await this.sync();
-    const prepared = this.#prepared ?? prepareSegment(this.#disk, this.#directory, this.#segmentBytes);
+    const prepared = this.#prepared ?? prepareSegment(this.#disk, this.#directory(), this.#segmentBytes);
     this.#prepared = undefined;
     const descriptor = await prepared;
     try {
-      await publishSegment(this.#disk, this.#directory, descriptor, next);
+      await publishSegment(this.#disk, this.#directory(), descriptor, next);
     } catch (error) {
       await this.#disk.close(descriptor);
       throw error;
