@@ -38,20 +38,32 @@ test.each<[ServerComponent, string, Disruption]>([
 });
 
 test.each<[ServerComponent, string, Disruption, string, string]>([
-  [REPLICA, "udu", "restart", "blocked", "1 other state-replica is ready, and 2 must be: state-replica-2 does not respond"],
+  [
+    REPLICA,
+    "udu",
+    "restart",
+    "blocked",
+    "1 other state-replica is ready, and 2 must be: state-replica-2 does not respond",
+  ],
   [REPLICA, "ueu", "restart", "blocked", "state-replica-2 was stopped (run redoubt server start state-replica-2)"],
   [REPLICA, "uou", "restart", "working", "state-replica-2 is starting"],
   [REPLICA, "uru", "restart", "working", "state-replica-2 is rejoining its group"],
   [REPLICA, "ucu", "restart", "working", "state-replica-2 is convicted"],
-  [REPLICA, "uuudr", "restart", "blocked", "state-replica-4 does not respond, and state-replica-5 is rejoining"],
+  [REPLICA, "uuudr", "restart", "working", "state-replica-4 does not respond, and state-replica-5 is rejoining"],
   [REPLICA, "ndu", "restart", "blocked", "state-replica-2"],
   [REPLICA, "sdu", "stop", "blocked", "state-replica-2"],
   [REPLICA, "ddu", "rebuild", "blocked", "state-replica-2"],
-  [REPLICA, "u", "stop", "working", "0 other state-replicas are ready, and 1 must be"],
+  [REPLICA, "u", "stop", "blocked", "0 other state-replicas are ready, and 1 must be"],
   [REPLICA, "uuuud", "remove", "blocked", "2 other state-replicas are ready, and 3 must be"],
-  [REPLICA, "uuuff", "remove", "working", "1 other state-replica holds all of the history, and 2 must: state-replica-4 is still fetching it"],
+  [
+    REPLICA,
+    "uuuff",
+    "remove",
+    "working",
+    "1 other state-replica holds all of the history, and 2 must: state-replica-4 is still fetching it",
+  ],
   [REPLICA, "uuf", "rebuild", "working", "state-replica-3 is still fetching it"],
-  [REPLICA, "uuduf", "rebuild", "blocked", "2 other state-replicas hold all of the history, and 3 must"],
+  [REPLICA, "uuduf", "rebuild", "working", "2 other state-replicas hold all of the history, and 3 must"],
   [MASTER, "unu", "stop", "working", "state-master-2 is not ready: it is behind"],
   [MASTER, "uuubb", "restart", "working", "and 3 must: state-master-4 is still filling its database"],
   [MASTER, "uuubb", "remove", "working", "1 other state-master holds all of the history, and 2 must"],
@@ -71,6 +83,12 @@ test("a replica restarts while one master is down, but not while the masters can
     detail: "the masters have no primary: state-master-1 does not respond, and state-master-2 does not respond",
     subject: "state-master-1",
   });
+});
+
+test("the election after a master's failure is only a short wait", () => {
+  const { gate, find } = gateOver({ [REPLICA]: "uuu", [MASTER]: "duu" });
+  Object.assign(find("state-master-2")?.health ?? {}, { role: "backup" });
+  expect(gate.obstacleTo(["state-replica-1"], "stop")?.state).toBe("working");
 });
 
 test("a primary regulator restarts once its standby has the logs", () => {

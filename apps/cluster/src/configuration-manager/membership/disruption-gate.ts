@@ -88,7 +88,7 @@ export class DisruptionGate {
         this.#quorumObstacle(targets, others, disruption, convicted) ?? this.#mastersObstacle(component, others);
       if (wait) return wait;
     }
-    // A replica that restarts keeps its history, but the masters need theirs to go on deciding.
+    // Only complete masters can answer queries and fill the others' databases. A replica's history can wait for its return.
     const needsHistory = losesData || component === "state-master";
     return needsHistory ? this.#historyObstacle(targets, others, disruption, convicted) : undefined;
   }
@@ -112,7 +112,7 @@ export class DisruptionGate {
     const ready = others.filter((view) => causeOf(view) === undefined).length;
     if (ready >= needed) return undefined;
     const lack = `${ready} other ${component}${ready === 1 ? " is" : "s are"} ready, and ${needed} must be`;
-    return this.#wait(lack, others, causeOf);
+    return this.#wait(lack, others, needed, causeOf);
   }
 
   /** The masters decide the epoch that a replica needs when it leaves or returns, and their own membership. */
@@ -121,7 +121,9 @@ export class DisruptionGate {
     const masters = this.#members(this.#parts.registry.of("state-master"));
     const up = masters.filter(({ state }) => state === "up");
     if (up.length >= majority(masters.length) && this.#primaryOf("state-master")) return undefined;
-    return this.#wait("the masters have no primary", masters, ({ server }) => faultOf(this.#parts, server));
+    return this.#wait("the masters have no primary", masters, majority(masters.length), ({ server }) =>
+      faultOf(this.#parts, server),
+    );
   }
 
   #historyObstacle(
@@ -140,7 +142,7 @@ export class DisruptionGate {
     if (!losesOne && (left > 0 || disruption === "restart")) return undefined;
     const lack = `${left} other ${component}${left === 1 ? " holds" : "s hold"} all of the history, and ${needed} must`;
     const gapOf = (view: ServerView) => faultOf(this.#parts, view.server) ?? historyGapOf(view) ?? "is starting";
-    return this.#wait(lack, others, (view) => (holdsHistory(view) ? undefined : gapOf(view)));
+    return this.#wait(lack, others, needed, (view) => (holdsHistory(view) ? undefined : gapOf(view)));
   }
 
   #quorumOf(component: ServerComponent, size: number): number {
@@ -157,12 +159,18 @@ export class DisruptionGate {
     return this.#parts.registry.of(component).find(({ state, health }) => state === "up" && health?.role === "primary");
   }
 
-  /** The wait is `blocked` if one of the servers will not recover without an administrator. */
-  #wait(lack: string, group: readonly ServerView[], causeOf: (view: ServerView) => string | undefined): Wait {
+  /** The wait is `blocked` if the group is too small, or needs a server that has failed or is stopped. */
+  #wait(
+    lack: string,
+    group: readonly ServerView[],
+    needed: number,
+    causeOf: (view: ServerView) => string | undefined,
+  ): Wait {
     const missing = group.filter((view) => causeOf(view) !== undefined);
     const causes = missing.map((view) => `${view.server} ${causeOf(view)}`).join(", and ");
     const detail = causes === "" ? lack : `${lack}: ${causes}`;
-    const subject = missing.find(({ server }) => faultOf(this.#parts, server) !== undefined)?.server;
-    return subject === undefined ? working(detail) : { state: "blocked", detail, subject };
+    const failed = missing.filter(({ server }) => faultOf(this.#parts, server) !== undefined);
+    const isBlocked = group.length - failed.length < needed;
+    return isBlocked ? { state: "blocked", detail, subject: failed[0]?.server } : working(detail);
   }
 }
