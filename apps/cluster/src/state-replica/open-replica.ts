@@ -238,7 +238,9 @@ export async function openReplica(
     () => driver.stop(),
     // Effects that wait for the disk are performed now, and not on closed files.
     () => journal.shortage ?? journal.sync(),
-    () => Promise.all([history.close(), scrubReader.close(), testing.close()]),
+    // These threads write no files, so nothing waits for their exit.
+    () => void Promise.all([scrubReader.close(), testing.close()]),
+    () => history.close(),
     () => store.close(),
     () => journal.close(),
   ]);

@@ -40,9 +40,8 @@ export async function handOver(
   const [old, folder] = [parts.replica(), gatheringFolder(journalFolder)];
   const next = await parts.load(folder);
   const follow = async (): Promise<number> => {
-    await old.journal.sync();
-    // It also covers records that were written meanwhile, and a power cut must not take back what is copied.
     const { extent } = old.journal;
+    // A power cut must not take back what is copied.
     await old.journal.sync();
     return copyLater(next.journal, missing, extent, (batch) => next.driver.replayMore(batch));
   };
@@ -57,8 +56,8 @@ export async function handOver(
       heldAt = performance.now();
       parts.holdMessages(true);
       old.driver.halt();
-      await follow();
-      await old.close();
+      await old.journal.sync();
+      await Promise.all([follow(), old.close()]);
       await next.store.moveTo(join(journalFolder, STORE_FOLDER), () => {
         commitSwitch(journalFolder);
         finishSwitch(journalFolder);
