@@ -10,9 +10,7 @@ import type {
   ObjectDefinition,
   OperationDefinition,
 } from "../../authoring/define-contract.ts";
-import { compileSensitive } from "../../engine/privacy/masked-fields.ts";
 import { correlationOf } from "../../engine/scope/access.ts";
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import {
   type AccessTemplate,
   type ContractJson,
@@ -22,7 +20,8 @@ import {
   objectContractOf,
   type OperationContract,
 } from "../../model/contract/contract-json.ts";
-import { isReserved, typeOfObject } from "../../model/names/names.ts";
+import type { ContractProblem, Report } from "../../model/contract/problems.ts";
+import { isReserved, LOWER_CASE_NAME, typeOfObject } from "../../model/names/names.ts";
 import { parseTemplate, type PathStep } from "../../model/names/template.ts";
 import { readersOf } from "../../model/schemas/contract-readers.ts";
 import { problemSentence } from "../../model/schemas/expected.ts";
@@ -31,18 +30,17 @@ import { compileSchema } from "../schemas/compile-schema.ts";
 import { withAccountDefinitions } from "./account-definitions.ts";
 import { compileAllowances, compileEffects } from "./compile-effects.ts";
 import { compileHttp } from "./compile-http.ts";
-import { compileIndexes, withIndexObjects } from "./compile-indexes.ts";
+import { compileIndexes, withIndexObjects, withUncounted } from "./compile-indexes.ts";
 import { compileInvariants, withRangeIndexes } from "./compile-invariants.ts";
 import { checkLookups } from "./compile-lookups.ts";
 import { compilePreconditions, entryLabels, withGuards } from "./compile-preconditions.ts";
 import { compileScope, isScoped } from "./compile-scope.ts";
+import { compileSensitive } from "./compile-sensitive.ts";
 import { compileUsers } from "./compile-users.ts";
 import { checkShape } from "./definition-shape.ts";
 import { withOutboxDefinitions } from "./outbox-definitions.ts";
-import { withUncounted } from "./uncounted.ts";
 import { reportUnsatisfiable } from "./unsatisfiable.ts";
 
-const NAME = /^[a-z][a-z0-9-]{0,63}$/;
 const FIELD = /^[A-Za-z_][A-Za-z0-9_]{0,63}$/;
 const KEY_PART = /^\{[A-Za-z_][A-Za-z0-9_]*\}$/;
 /** Smallest `cpuMs` of an operation. Less would be lost in the kernel's rounding. @limit Execution */
@@ -51,8 +49,6 @@ const CPU_MS_MIN = 100;
 const CPU_MS_MAX = 960_000;
 /** Largest `deadlineMs` of an operation. @limit Execution */
 const DEADLINE_MS_MAX = 60_000;
-
-type Report = (field: string, message: string) => void;
 
 interface KnownObjects {
   /** The object types that are valid. */
@@ -76,7 +72,7 @@ export function compileContract(written: ContractDefinition): Result<ContractJso
   checkReservedNames(guarded, reportIn);
   if (problems.length > 0) return fail(problems);
   const definition = withOutboxDefinitions(withAccountDefinitions(guarded));
-  if (!NAME.test(definition.name)) report("name", "must be lower-case letters, digits and dashes");
+  if (!LOWER_CASE_NAME.test(definition.name)) report("name", "must be lower-case letters, digits and dashes");
   if (!Number.isSafeInteger(definition.version) || definition.version < 1)
     report("version", "must be a positive integer");
 
@@ -127,7 +123,8 @@ function checkReservedNames(definition: ContractDefinition, reportIn: (where: st
 }
 
 function compileObject(type: string, object: ObjectDefinition, report: Report): ObjectContract {
-  if (!NAME.test(type) && !isReserved(type)) report("", "an object type must be lower-case letters, digits and dashes");
+  if (!LOWER_CASE_NAME.test(type) && !isReserved(type))
+    report("", "an object type must be lower-case letters, digits and dashes");
   const parts = object.key.split("/");
   if (parts.length === 0 || parts.some((part) => !KEY_PART.test(part)))
     report("key", `"${object.key}" must be parts in braces such as {customer} or {branch}/{teller}`);
@@ -164,7 +161,7 @@ function compileOperation(
   known: KnownObjects,
   report: Report,
 ): OperationContract {
-  if (!NAME.test(name) && !isReserved(name))
+  if (!LOWER_CASE_NAME.test(name) && !isReserved(name))
     report("", "an operation's name must be lower-case letters, digits and dashes");
   const input = compileSchema(operation.input, "input", report);
   if (input && input.json.type !== "object") report("input", "must be an object");
@@ -185,7 +182,8 @@ function compileOperation(
   if (operation.home !== undefined && !access.some(({ object }) => object === operation.home))
     report("home", `"${operation.home}" must be one of the operation's access templates`);
   for (const [refusal, { status }] of Object.entries(operation.refusals ?? {})) {
-    if (!NAME.test(refusal)) report("refusals", `"${refusal}" must be lower-case letters, digits and dashes`);
+    if (!LOWER_CASE_NAME.test(refusal))
+      report("refusals", `"${refusal}" must be lower-case letters, digits and dashes`);
     if (!Number.isInteger(status) || status < 400 || status > 499)
       report("refusals", `"${refusal}" has status ${status}; it must be 400 to 499`);
   }

@@ -6,18 +6,15 @@ import {
   csvFields,
   type ErrorContract,
   type ErrorsContract,
-  fieldSchemas,
   isPublicUrlSchema,
   isQuerySchema,
-  isScalarSchema,
   type OperationRoute,
   parameterOf,
   pathShape,
   type RouteCsv,
   routeFields,
-  typesOf,
 } from "../../model/contract/http-contract.ts";
-import { requires } from "../../model/contract/json-schema.ts";
+import { fieldSchemas, isScalarSchema, requires, typesOf } from "../../model/contract/json-schema.ts";
 import type { Report } from "../../model/contract/problems.ts";
 import { mapSchemas } from "../../model/schemas/schema-walk.ts";
 

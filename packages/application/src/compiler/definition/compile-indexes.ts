@@ -1,4 +1,4 @@
-/** Checks the indexes and unique fields of an object type, and adds the index objects of the initial state. */
+/** Compiles the indexes and unique fields of an object type, and adds the index objects of the initial state. */
 import type { ObjectDefinition } from "../../authoring/define-contract.ts";
 import { deriveIndexWrites } from "../../engine/constraints/index-writes.ts";
 import { hasSeveralSpellings } from "../../engine/indexes/collation.ts";
@@ -10,10 +10,10 @@ import type {
   JsonSchema,
   ObjectContract,
 } from "../../model/contract/contract-json.ts";
-import { alternativesOf, typesOf } from "../../model/contract/http-contract.ts";
+import { alternativesOf, typesOf } from "../../model/contract/json-schema.ts";
 import type { Report } from "../../model/contract/problems.ts";
 import { fieldsOfUnique, type UniqueDeclarations, uniqueEntriesOf } from "../../model/contract/unique-entries.ts";
-import { CONSTRAINT_NAME, isReserved } from "../../model/names/names.ts";
+import { CONSTRAINT_NAME, isReserved, typeOfObject } from "../../model/names/names.ts";
 import { isScalarSchema, itemsOf, objectField } from "../../model/schemas/schema-path.ts";
 import { compileUnique } from "./compile-unique.ts";
 
@@ -158,4 +158,26 @@ export function withIndexObjects(
     else for (const write of derived.writes) indexObjects.set(write.object, write.value);
   }
   return [...genesis, ...[...indexObjects].map(([object, value]) => ({ object, value }))];
+}
+
+/** Marks the indexes whose groups no query counts, so that a write to one of them changes only its page. */
+export function withUncounted(contract: ContractJson): ContractJson {
+  const counting = Object.values(contract.operations)
+    .flatMap(({ access }) => access)
+    .filter(({ query }) => query?.count);
+  // A query whose optional filters are absent uses an index with fewer fields.
+  const isCounted = (type: string, { by, sum }: IndexContract): boolean =>
+    sum !== undefined ||
+    counting.some(
+      ({ object, query }) => typeOfObject(object) === type && by.every((field) => field in (query?.where ?? {})),
+    );
+  const marked = (object: ObjectContract): ObjectContract => {
+    const indexes = Object.entries(object.indexes ?? {}).map(([name, index]) => [
+      name,
+      isCounted(object.type, index) ? index : { ...index, uncounted: true },
+    ]);
+    return object.indexes ? { ...object, indexes: Object.fromEntries(indexes) } : object;
+  };
+  const objects = Object.entries(contract.objects).map(([type, object]) => [type, marked(object)]);
+  return { ...contract, objects: Object.fromEntries(objects) };
 }

@@ -4,8 +4,8 @@ import type { ConditionDefinition, NoOverlapDefinition, ObjectDefinition } from 
 import { collationOf } from "../../engine/indexes/collation.ts";
 import { conditionOf } from "../../engine/indexes/index-entries.ts";
 import type { IndexContract, JsonSchema, Scalar } from "../../model/contract/contract-json.ts";
-import { alternativesOf, typesOf } from "../../model/contract/http-contract.ts";
 import type { InvariantsContract, Transitions } from "../../model/contract/invariant-contract.ts";
+import { alternativesOf, typesOf } from "../../model/contract/json-schema.ts";
 import type { Report } from "../../model/contract/problems.ts";
 import { isScalarSchema, literalsOf, objectField } from "../../model/schemas/schema-path.ts";
 

@@ -1,13 +1,6 @@
 /** Checks the `lookups` of an object type, and finds out which of its fields they depend on. */
 import { keyPosition, templatesOf } from "../../engine/scope/lookups.ts";
-import {
-  type ContractJson,
-  type JsonSchema,
-  type ObjectContract,
-  objectContractOf,
-} from "../../model/contract/contract-json.ts";
-import { alternativesOf, fieldSchemas, typesOf } from "../../model/contract/http-contract.ts";
-import { requires } from "../../model/contract/json-schema.ts";
+import type { ContractJson, JsonSchema, ObjectContract } from "../../model/contract/contract-json.ts";
 import { isReserved } from "../../model/names/names.ts";
 import { fieldsOf } from "../../model/names/paths.ts";
 import { parseTemplate, type PathStep } from "../../model/names/template.ts";
@@ -48,7 +41,7 @@ export function checkLookups(
   }
 }
 
-const pathOf = (steps: readonly PathStep[]): string => steps.map(({ name }) => name).join(".");
+export const pathOf = (steps: readonly PathStep[]): string => steps.map(({ name }) => name).join(".");
 
 function pathProblem(
   type: ObjectContract,
@@ -88,33 +81,3 @@ export const lookupPathsInto = ({ objects }: ContractJson, { type }: ObjectContr
   Object.values(objects)
     .flatMap(followedFields)
     .flatMap(([holder, steps]) => (holder === type ? [steps] : []));
-
-/** An upgrade has to fill in a field that becomes required, and lookups would not see that. */
-export function compareLookups(
-  before: ContractJson,
-  after: ContractJson,
-  problem: (where: string, field: string, message: string) => void,
-): void {
-  for (const type of Object.values(after.objects)) {
-    const old = objectContractOf(before, `${type.type}/`);
-    const added =
-      old &&
-      lookupPathsInto(after, type).find((steps) => isAlwaysSet(type.schema, steps) && !isAlwaysSet(old.schema, steps));
-    if (added)
-      problem(
-        `object ${type.type}`,
-        "lookups",
-        `stored objects may lack "${pathOf(added)}", and a lookup reads it as it is stored, without upgrades. Keep the field that they have, make this one optional, or declare a new object type and copy the objects into it`,
-      );
-  }
-}
-
-function isAlwaysSet(schema: JsonSchema, [step, ...rest]: readonly PathStep[]): boolean {
-  const name = step?.name;
-  if (name === undefined) return !typesOf(schema).has("null");
-  return alternativesOf(schema).every((each) => {
-    const field = fieldSchemas(each).get(name);
-    const isRequired = requires(each, name);
-    return field !== undefined && (isRequired || "default" in field) && isAlwaysSet(field, rest);
-  });
-}

@@ -15,7 +15,7 @@ import type {
   ObjectContract,
   QueryOrder,
 } from "../../model/contract/contract-json.ts";
-import { alternativesOf } from "../../model/contract/http-contract.ts";
+import { alternativesOf } from "../../model/contract/json-schema.ts";
 import { typeOfObject } from "../../model/names/names.ts";
 import { parseTemplate, type PathStep } from "../../model/names/template.ts";
 import {

@@ -1,13 +1,12 @@
 /** Compiles and checks a contract's end-user settings: `users`, each operation's `account`, and `secret()` fields. */
 import type { ContractDefinition } from "../../authoring/define-contract.ts";
 import { isStaffAction } from "../../engine/accounts/account-part.ts";
-import { withAddressChanges } from "../../engine/accounts/addresses.ts";
 import type { ContractJson, JsonSchema, OperationContract } from "../../model/contract/contract-json.ts";
 import type { Report } from "../../model/contract/problems.ts";
 import type { AccountContract } from "../../model/contract/users-contract.ts";
 import { schemaAt } from "../../model/schemas/schema-path.ts";
 import { findSecrets, hasSecrets } from "../schemas/find-secrets.ts";
-import { checkCodes } from "./compile-codes.ts";
+import { checkCodes, withAddressChanges } from "./compile-codes.ts";
 
 const TOKEN_LIFETIME_SECONDS = 24 * 3600;
 const PATH = /^[A-Za-z_][A-Za-z0-9_-]*(\.[A-Za-z_][A-Za-z0-9_-]*)*$/;

@@ -2,9 +2,9 @@
 import type { AccessDefinition } from "../../authoring/define-contract.ts";
 import { orderPath } from "../../engine/indexes/index-entries.ts";
 import { maskedFieldsOf } from "../../engine/privacy/masked-fields.ts";
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { AccessTemplate, ContractJson, JsonSchema, ObjectContract } from "../../model/contract/contract-json.ts";
-import { alternativesOf } from "../../model/contract/http-contract.ts";
+import { alternativesOf } from "../../model/contract/json-schema.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { isReserved, typeOfObject } from "../../model/names/names.ts";
 import { nearestName } from "../../model/values/nearest.ts";
 

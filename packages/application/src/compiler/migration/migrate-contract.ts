@@ -4,7 +4,6 @@
  */
 import { LIMITS, REHASH_OPERATION } from "@redoubt/shared";
 import { z } from "zod";
-import { compileContract } from "../definition/compile-contract.ts";
 import type {
   AccessTemplate,
   ContractJson,
@@ -12,9 +11,10 @@ import type {
   OperationContract,
   QueryOrder,
 } from "../../model/contract/contract-json.ts";
-import { collationsOf } from "../definition/compile-scope.ts";
 import { typeOfObject } from "../../model/names/names.ts";
-import { withAddressChanges } from "../../engine/accounts/addresses.ts";
+import { withAddressChanges } from "../definition/compile-codes.ts";
+import { compileContract } from "../definition/compile-contract.ts";
+import { collationsOf } from "../definition/compile-scope.ts";
 import { rulesOfJsonSchema } from "./rules-of-json-schema.ts";
 
 /** Each said what the workers in its bundle could do. The installation's can do all of it. */

@@ -4,8 +4,8 @@ import { partsOfCheck, textOfCheck } from "../../authoring/marks.ts";
 import type { AcceptanceView as View } from "../../authoring/views.ts";
 import { digestOf } from "../../engine/constraints/predicates.ts";
 import type { Policies } from "../../engine/records/application.ts";
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { typeOfObject } from "../../model/names/names.ts";
 
 /** The contract with a digest of each counter at both its types, by which a deployment knows whether to check them. */

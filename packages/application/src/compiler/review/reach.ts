@@ -1,7 +1,7 @@
 /** Finds what end users or anonymous callers can reach although no trusted code decides who may. */
 import { isStaffAction } from "../../engine/accounts/account-part.ts";
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import { type ContractJson, type OperationContract, operationOf } from "../../model/contract/contract-json.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { isReserved, typeOfObject } from "../../model/names/names.ts";
 import { ownField } from "../../model/values/json-values.ts";
 import { guardOf } from "../definition/compile-preconditions.ts";

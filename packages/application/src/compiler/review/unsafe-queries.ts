@@ -1,25 +1,13 @@
 /** Finds the queries that can write more rows than their caller meant, or answer with a part as if it were the whole. */
 import { LIMITS } from "@redoubt/shared";
 import { isPaged } from "../../engine/indexes/query.ts";
-import { type Expression, planOf, type Step } from "../../engine/scope/plan.ts";
-import type { ContractProblem } from "../../model/contract/consent.ts";
+import { type Path, pathsIn, pathsOf, planOf, type Step } from "../../engine/scope/plan.ts";
 import type { AccessTemplate, ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { isReserved } from "../../model/names/names.ts";
-import { fieldsOf } from "../../model/names/paths.ts";
-import type { PathStep } from "../../model/names/template.ts";
 import { fieldAt } from "../../model/schemas/schema-path.ts";
 
 type Types = Pick<ContractJson, "objects">;
-type Path = readonly PathStep[];
-
-const pathsIn = (...expressions: readonly Expression[]): Path[] =>
-  expressions.flatMap((each) => ("steps" in each ? [each.steps] : []));
-
-/** The paths that choose an entry's objects. */
-const selectorsOf = ({ template, where, expressions: { min, max } }: Step): Path[] => [
-  ...(template ? fieldsOf(template) : []),
-  ...pathsIn(min, max, ...where.map(([, value]) => value)),
-];
 
 const textOf = (path: Path): string => `{${path.map(({ name }) => name).join(".")}}`;
 
@@ -32,7 +20,7 @@ const stepsOf = (contract: Types, operation: OperationContract): readonly Step[]
 /** The entries that write, and those whose results lead to what is written. */
 function leadingToWrites(steps: readonly Step[]): Step[] {
   const found = new Set(steps.filter(({ entry }) => entry.mode !== "read"));
-  for (const step of found) for (const path of selectorsOf(step)) found.add(sourceOf(steps, path) ?? step);
+  for (const step of found) for (const path of pathsOf(step)) found.add(sourceOf(steps, path) ?? step);
   return steps.filter((step) => found.has(step));
 }
 
@@ -44,7 +32,7 @@ function needsOf(operation: OperationContract, steps: readonly Step[], path: Pat
     return field.ok && field.value.isOptional ? [textOf(path)] : [];
   }
   // A query has a result even without its filters.
-  const selectors = source.entry.query ? [] : selectorsOf(source);
+  const selectors = source.entry.query ? [] : pathsOf(source);
   return [...conditionsOf(source), ...selectors.flatMap((each) => needsOf(operation, steps, each))];
 }
 
@@ -54,7 +42,7 @@ const conditionsOf = ({ expressions: { when, unless } }: Step): string[] => [
 ];
 
 function droppedFilter(operation: OperationContract, steps: readonly Step[], step: Step): string | undefined {
-  const needs = selectorsOf(step).flatMap((path) => needsOf(operation, steps, path));
+  const needs = pathsOf(step).flatMap((path) => needsOf(operation, steps, path));
   const need = needs.find((each) => !conditionsOf(step).includes(each));
   if (need === undefined) return undefined;
   const [field, isAbsence] = [need.replace("not ", ""), need.startsWith("not ")];
@@ -98,10 +86,10 @@ export function rangeFiltersOf(contract: Types, operation: OperationContract): s
     (path[0]?.name === "$user" || sourceOf(steps, path) !== undefined) && needsOf(operation, steps, path).length === 0;
   const isRange = (step: Step): boolean =>
     step.entry.query !== undefined &&
-    (conditionsOf(step).length > 0 || selectorsOf(step).length === 0 || !selectorsOf(step).every(isReference));
+    (conditionsOf(step).length > 0 || pathsOf(step).length === 0 || !pathsOf(step).every(isReference));
   if (!writing.some(isRange)) return undefined;
   const paths = writing.flatMap((step) => [
-    ...selectorsOf(step),
+    ...pathsOf(step),
     ...pathsIn(step.expressions.when, step.expressions.unless),
   ]);
   const names = paths.flatMap((path) => (sourceOf(steps, path) ? [] : (path[0]?.name ?? [])));

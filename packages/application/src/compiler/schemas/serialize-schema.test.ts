@@ -5,9 +5,9 @@ import type * as zod from "zod";
 import { z } from "zod";
 import * as core from "zod/v4/core";
 import type { SerializedSchema } from "../../model/contract/serialized-schema.ts";
-import { KEPT, REFUSED } from "../../model/schemas/constructs.ts";
+import { KEPT } from "../../model/schemas/constructs.ts";
 import { deserializeSchema } from "../../model/schemas/deserialize-schema.ts";
-import { serializeSchema } from "./serialize-schema.ts";
+import { REFUSED, serializeSchema } from "./serialize-schema.ts";
 
 /** Values that schemas treat differently; each is tried with every schema. */
 const VALUES: readonly unknown[] = [

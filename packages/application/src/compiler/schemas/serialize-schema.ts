@@ -2,7 +2,7 @@
 import type { z } from "zod";
 import type * as core from "zod/v4/core";
 import type { SchemaNode, SerializedSchema, SerializedValue } from "../../model/contract/serialized-schema.ts";
-import { KEPT, REFUSED, TEXT_CHANGES, type TextChange } from "../../model/schemas/constructs.ts";
+import { KEPT, TEXT_CHANGES, type TextChange } from "../../model/schemas/constructs.ts";
 
 /** What is wrong; `path` is a field such as `lines[].amount`, "" for the whole value. */
 export interface SchemaProblem {
@@ -163,3 +163,49 @@ function isZodsCondition(part: Part, definition: Definition): boolean {
   const { when } = definitionOf(new Same({ ...definition, when: undefined }));
   return String(when) === String(definition.when);
 }
+
+const FUNCTION = "is a function, which servers cannot run";
+const RULE =
+  'write the rule in acceptance.ts, as must("name", …) or, for an input, as a refusal with the predicate that proves it';
+const CHANGE = "change the value in the handler, and let the schema describe what is sent";
+const NO_JSON = "is not a JSON value";
+
+/** Why a construct is refused, and what to write instead. */
+export const REFUSED: Readonly<Record<string, readonly [name: string, why: string, instead: string]>> = {
+  ZodCustom: ["refine() or custom()", FUNCTION, RULE],
+  ZodInstanceOf: ["instanceof()", NO_JSON, "write a strictObject() of its fields"],
+  ZodCheck: ["superRefine() or check()", FUNCTION, RULE],
+  ZodCheckProperty: ["property()", "checks a property that JSON values do not have", "write length(), min() or max()"],
+  ZodCheckProperties: ["properties()", "checks a property that JSON values do not have", "write a strictObject()"],
+  ZodTransform: ["transform() or preprocess()", FUNCTION, CHANGE],
+  ZodPipe: [
+    "transform() or pipe()",
+    "changes the value that was sent",
+    `${CHANGE}; merge the rules of both schemas into one`,
+  ],
+  ZodPreprocess: ["preprocess()", FUNCTION, CHANGE],
+  ZodCodec: ["codec() or stringbool()", FUNCTION, `${CHANGE}, such as z.enum(["yes", "no"])`],
+  ZodCatch: ["catch()", "would hide invalid values", "write default() for a field that may be left out"],
+  ZodSuccess: ["success()", "changes the value that was sent", "write z.boolean()"],
+  ZodBigInt: ["bigint()", NO_JSON, "write z.int(), or digits in a string: z.string().regex(/^-?\\d+$/)"],
+  ZodBigIntFormat: [
+    "int64() or uint64()",
+    NO_JSON,
+    "write z.int(), or digits in a string: z.string().regex(/^-?\\d+$/)",
+  ],
+  ZodDate: ["date()", NO_JSON, "write z.iso.datetime(), or milliseconds as z.int()"],
+  ZodMap: ["map()", NO_JSON, "write z.record()"],
+  ZodSet: ["set()", NO_JSON, "write z.array()"],
+  ZodSymbol: ["symbol()", NO_JSON, "write z.literal() or z.enum()"],
+  ZodUndefined: ["undefined()", NO_JSON, "write optional() for a field that may be left out, or z.null()"],
+  ZodVoid: ["void()", NO_JSON, "write z.null()"],
+  ZodNaN: ["nan()", NO_JSON, "write z.null()"],
+  ZodFile: ["file()", NO_JSON, "write z.base64()"],
+  ZodFunction: ["function()", NO_JSON, "write the values that are sent"],
+  ZodPromise: ["promise()", NO_JSON, "write the schema of the value itself"],
+  ZodCheckMinSize: ["a size", "is for sets, maps and files", "write z.array() with min()"],
+  ZodCheckMaxSize: ["a size", "is for sets, maps and files", "write z.array() with max()"],
+  ZodCheckSizeEquals: ["a size", "is for sets, maps and files", "write z.array() with length()"],
+  ZodCheckMimeType: ["mime()", "is for files", "write z.base64()"],
+  ZodCheckBigIntFormat: ["int64() or uint64()", NO_JSON, "write z.int()"],
+};

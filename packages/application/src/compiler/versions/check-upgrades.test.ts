@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { z } from "zod";
 import { valueNow } from "../../engine/records/upgrades.ts";
 import type { ContractJson, ObjectContract } from "../../model/contract/contract-json.ts";
-import { compileContract } from "../definition/compile-contract.ts";
+import { mustCompile } from "../../test-kit/cluster/must-compile.ts";
 import { checkUpgrades } from "./check-upgrades.ts";
 import { changedFields } from "./compare-data.ts";
 
@@ -25,9 +25,7 @@ function contractOf(version: number, changed: z.ZodRawShape = {}): ContractJson 
     { object: "invoice/{bill.parent}", mode: "read" },
   ] as const;
   const operations = { read: { title: "Read", input: z.object({}), output: z.null(), readOnly: true, access } };
-  const compiled = compileContract({ name: "bills", title: "Bills", version, objects: { invoice }, operations });
-  if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
-  return compiled.value;
+  return mustCompile({ name: "bills", title: "Bills", version, objects: { invoice }, operations });
 }
 
 interface Old {

@@ -6,15 +6,14 @@
 import { canonicalJson, fail, ok, type Result } from "@redoubt/shared";
 import { differsIn, indexedFields } from "../../engine/indexes/index-entries.ts";
 import { stepOf } from "../../engine/records/upgrades.ts";
-import { planOf, type Step } from "../../engine/scope/plan.ts";
-import { type Path, pathsOf, setPathsOf } from "../../engine/scope/step-paths.ts";
-import type { ContractProblem } from "../../model/contract/consent.ts";
+import { type Path, pathsOf, planOf, setPathsOf, type Step } from "../../engine/scope/plan.ts";
 import type { ContractJson, JsonSchema, ObjectContract } from "../../model/contract/contract-json.ts";
-import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../../model/contract/http-contract.ts";
-import { requires } from "../../model/contract/json-schema.ts";
+import { alternativesOf, fieldSchemas, itemsOf, requires, typesOf } from "../../model/contract/json-schema.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { valuesAt } from "../../model/names/paths.ts";
 import type { PathStep } from "../../model/names/template.ts";
 import { literalsOf } from "../../model/schemas/schema-path.ts";
+import { attempt } from "../../model/values/attempt.ts";
 import { lookupPathsInto } from "../definition/compile-lookups.ts";
 
 /** Strings and numbers that are taken from an application's source. */
@@ -116,7 +115,7 @@ function filledIn(
   const upgraded = ([root]: Path, removed: unknown): unknown => {
     const { [root?.name ?? ""]: _, ...rest } = JSON.parse(JSON.stringify(sampleOf(type.schema, samples, () => 0, 0)));
     const get = (older: object, key: string | symbol) => (key === root?.name ? undefined : Reflect.get(older, key));
-    return attempt(step, new Proxy(withRemovedFields(rest, removed) as object, { get }));
+    return upgradedBy(step, new Proxy(withRemovedFields(rest, removed) as object, { get }));
   };
   const path = references.find((each) => changesReference(each, upgraded(each, undefined), upgraded(each, ANYTHING)));
   return path?.map(({ name }) => name).join(".");
@@ -135,7 +134,7 @@ function findChanges(
       let fields = 0;
       const before = sampleOf(type.schema, samples, () => run + stride * fields++, 0);
       for (const removed of [undefined, ANYTHING, samples.texts[run]]) {
-        const after = attempt(step, withRemovedFields(JSON.parse(JSON.stringify(before)), removed));
+        const after = upgradedBy(step, withRemovedFields(JSON.parse(JSON.stringify(before)), removed));
         if (after === undefined) continue;
         const reference = references.find((path) => changesReference(path, before, after));
         if (reference) return { fields: [], reference: reference.map(({ name }) => name).join(".") };
@@ -152,13 +151,8 @@ function changesReference(path: readonly PathStep[], before: unknown, after: unk
 }
 
 /** Undefined when the sample is nothing that the function could have been given. */
-function attempt(step: (value: unknown) => unknown, sample: unknown): unknown {
-  try {
-    return JSON.parse(JSON.stringify(step(sample)));
-  } catch {
-    return undefined;
-  }
-}
+const upgradedBy = (step: (value: unknown) => unknown, sample: unknown): unknown =>
+  attempt(() => JSON.parse(JSON.stringify(step(sample))));
 
 /** Where only the newest schema is known, strings and numbers ignore its constraints. */
 function sampleOf(given: JsonSchema, samples: Samples, next: () => number, depth: number): unknown {

@@ -1,4 +1,4 @@
-/** What a later version of an application changes about where and how objects are stored and indexed. */
+/** What a later version of an application changes about where and how objects are stored, indexed and looked up. */
 import { indexedFields } from "../../engine/indexes/index-entries.ts";
 import {
   type ContractJson,
@@ -7,9 +7,10 @@ import {
   objectContractOf,
   type OperationContract,
 } from "../../model/contract/contract-json.ts";
-import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../../model/contract/http-contract.ts";
-import { requires } from "../../model/contract/json-schema.ts";
+import { alternativesOf, fieldSchemas, itemsOf, requires, typesOf } from "../../model/contract/json-schema.ts";
+import type { PathStep } from "../../model/names/template.ts";
 import { literalsOf } from "../../model/schemas/schema-path.ts";
+import { lookupPathsInto, pathOf } from "../definition/compile-lookups.ts";
 
 /** The indexed fields in which a stored object may have other values for one version than for the other. */
 export function changedFields(one: ObjectContract, other: ObjectContract): ReadonlySet<string> {
@@ -70,3 +71,33 @@ function losesValues(before: IndexedValues, after: IndexedValues): boolean {
 /** All its objects are in the linked object cluster, so that is its home whatever it accesses. */
 export const isAllLinked = (contract: ContractJson, { access }: OperationContract): boolean =>
   access.length > 0 && access.every(({ object }) => objectContractOf(contract, object)?.linked);
+
+/** An upgrade has to fill in a field that becomes required, and lookups would not see that. */
+export function compareLookups(
+  before: ContractJson,
+  after: ContractJson,
+  problem: (where: string, field: string, message: string) => void,
+): void {
+  for (const type of Object.values(after.objects)) {
+    const old = objectContractOf(before, `${type.type}/`);
+    const added =
+      old &&
+      lookupPathsInto(after, type).find((steps) => isAlwaysSet(type.schema, steps) && !isAlwaysSet(old.schema, steps));
+    if (added)
+      problem(
+        `object ${type.type}`,
+        "lookups",
+        `stored objects may lack "${pathOf(added)}", and a lookup reads it as it is stored, without upgrades. Keep the field that they have, make this one optional, or declare a new object type and copy the objects into it`,
+      );
+  }
+}
+
+function isAlwaysSet(schema: JsonSchema, [step, ...rest]: readonly PathStep[]): boolean {
+  const name = step?.name;
+  if (name === undefined) return !typesOf(schema).has("null");
+  return alternativesOf(schema).every((each) => {
+    const field = fieldSchemas(each).get(name);
+    const isRequired = requires(each, name);
+    return field !== undefined && (isRequired || "default" in field) && isAlwaysSet(field, rest);
+  });
+}

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { z } from "zod";
 import type { ContractDefinition } from "../../authoring/define-contract.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
-import { compileContract } from "../definition/compile-contract.ts";
+import { mustCompile } from "../../test-kit/cluster/must-compile.ts";
 import { compareContracts } from "./compatibility.ts";
 
 const account = z.strictObject({ holder: z.string(), balance: z.int().min(0) });
@@ -28,9 +28,7 @@ const first: ContractDefinition = {
 };
 
 function compiled(changes: (contract: ContractDefinition) => Partial<ContractDefinition> = () => ({})): ContractJson {
-  const contract = compileContract({ ...first, version: 2, ...changes(first) });
-  if (!contract.ok) throw new Error(JSON.stringify(contract.error));
-  return contract.value;
+  return mustCompile({ ...first, version: 2, ...changes(first) });
 }
 
 const deposit = first.operations.deposit as NonNullable<ContractDefinition["operations"]["deposit"]>;
@@ -40,9 +38,7 @@ const withAccount = (changes: Partial<ContractDefinition["objects"]["account"]>)
   compiled(() => ({ objects: { account: { key: "{customer}", schema: account, ...changes } } }));
 
 const before = (() => {
-  const contract = compileContract(first);
-  if (!contract.ok) throw new Error("the first contract is right");
-  return contract.value;
+  return mustCompile(first);
 })();
 
 const amount = (schema: z.ZodType) =>

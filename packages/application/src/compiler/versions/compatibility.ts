@@ -6,7 +6,6 @@
 
 import { isOutboxOperation, LIMITS, REHASH_OPERATION } from "@redoubt/shared";
 import { isPaged } from "../../engine/indexes/query.ts";
-import { type Consent, consentTo, type ContractProblem } from "../../model/contract/consent.ts";
 import type {
   ContractJson,
   JsonSchema,
@@ -14,12 +13,12 @@ import type {
   OperationContract,
 } from "../../model/contract/contract-json.ts";
 import { isOutboxType } from "../../model/contract/outbox.ts";
+import { type Consent, consentTo, type ContractProblem, type ReportAt } from "../../model/contract/problems.ts";
 import { isIndexObject, isReserved } from "../../model/names/names.ts";
 import { addedOptionalFields, declaredFields, withoutAddedFields } from "../../model/schemas/optional-fields.ts";
 import { isSameSchema, narrowings, readableBy, replyProblems } from "../../model/schemas/schema-inclusion.ts";
-import { compareLookups } from "../definition/compile-lookups.ts";
 import { compareConflicts } from "./compare-conflicts.ts";
-import { compareStorage, isAllLinked } from "./compare-data.ts";
+import { compareLookups, compareStorage, isAllLinked } from "./compare-data.ts";
 import { compareEffects } from "./compare-effects.ts";
 import { compareUsers, withoutAccounts } from "./compare-users.ts";
 import { compareHttp, compareRoutes } from "./http-compatibility.ts";
@@ -41,8 +40,6 @@ export interface ComparisonOptions {
 
 const WHOLE_QUERY = `a query without a limit gets all rows, and fails if there are more than ${LIMITS.queryRowsMax}; add limit: ${LIMITS.queryRowsDefault} to keep getting the first ones`;
 
-type Report = (where: string, field: string, message: string) => void;
-
 export function compareContracts(
   before: ContractJson,
   after: ContractJson,
@@ -50,9 +47,9 @@ export function compareContracts(
 ): ContractComparison {
   const problems: ContractProblem[] = openings(before, after);
   const notes = lostProtections(before, after);
-  const consent: Report = (where, field, message) => problems.push(consentTo({ where, field, message }));
-  const problem: Report = (where, field, message) => problems.push({ where, field, message });
-  const note: Report = (where, field, message) => notes.push({ where, field, message });
+  const consent: ReportAt = (where, field, message) => problems.push(consentTo({ where, field, message }));
+  const problem: ReportAt = (where, field, message) => problems.push({ where, field, message });
+  const note: ReportAt = (where, field, message) => notes.push({ where, field, message });
   if (before.name !== after.name)
     problem("contract", "name", `must be "${before.name}": this cluster holds the objects of that application`);
   if (after.version <= before.version)
@@ -93,8 +90,8 @@ function compareOperation(
   before: OperationContract,
   after: OperationContract,
   where: string,
-  consent: Report,
-  note: Report,
+  consent: ReportAt,
+  note: ReportAt,
 ): void {
   for (const { path, message } of narrowings(before.input, after.input)) consent(where, "input", at(path, message));
   // A reply may gain fields, but those that clients already read must stay compatible.
@@ -113,8 +110,8 @@ function compareHome(
   before: OperationContract,
   after: OperationContract,
   where: string,
-  problem: Report,
-  note: Report,
+  problem: ReportAt,
+  note: ReportAt,
 ): void {
   if (before.home !== after.home) problem(where, "home", "an operation's home cannot change");
   else if (before.home === null && !before.readOnly && templatesOf(before) !== templatesOf(after))
@@ -134,8 +131,8 @@ function compareObject(
   before: ObjectContract,
   after: ObjectContract,
   where: string,
-  problem: Report,
-  note: Report,
+  problem: ReportAt,
+  note: ReportAt,
 ): void {
   if (before.key !== after.key) problem(where, "key", `must stay "${before.key}": object names cannot change`);
   if (before.correlation !== after.correlation)

@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { z } from "zod";
 import { deriveIndexWrites } from "../../engine/constraints/index-writes.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
-import { compileContract } from "../definition/compile-contract.ts";
+import { mustCompile } from "../../test-kit/cluster/must-compile.ts";
 import { planIndexChange, storedTypes } from "./index-change.ts";
 
 function notes(count: boolean): ContractJson {
   const indexes = { all: { by: [] }, byTopic: { by: ["topic"] }, byAuthor: { by: ["author"] } };
-  const compiled = compileContract({
+  return mustCompile({
     name: "notes",
     title: "Notes",
     version: 1,
@@ -22,8 +22,6 @@ function notes(count: boolean): ContractJson {
       },
     },
   });
-  if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
-  return compiled.value;
 }
 
 function countsWritten(contract: ContractJson): string[] {

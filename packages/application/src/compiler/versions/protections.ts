@@ -4,7 +4,6 @@
  * caller out of force, or stores a secret, and needs consent. The others are warnings.
  */
 import { rangeIndexesOf } from "../../engine/constraints/ranges.ts";
-import { type Consent, consentTo, type ContractProblem } from "../../model/contract/consent.ts";
 import type {
   ContractJson,
   JsonSchema,
@@ -13,9 +12,10 @@ import type {
   OperationStrength,
 } from "../../model/contract/contract-json.ts";
 import { EFFECT_LIMITS } from "../../model/contract/effect-contract.ts";
-import { alternativesOf, isScalarSchema, typesOf } from "../../model/contract/http-contract.ts";
 import type { Transitions } from "../../model/contract/invariant-contract.ts";
+import { alternativesOf, isScalarSchema, typesOf } from "../../model/contract/json-schema.ts";
 import { POLICY_ACTIONS } from "../../model/contract/policy-contract.ts";
+import { type Consent, consentTo, type ContractProblem } from "../../model/contract/problems.ts";
 import { conditionText, uniqueDefinition, uniqueEntriesOf } from "../../model/contract/unique-entries.ts";
 import { isReserved, typeOfObject } from "../../model/names/names.ts";
 import { declaredFields } from "../../model/schemas/optional-fields.ts";

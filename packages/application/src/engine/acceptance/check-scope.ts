@@ -7,10 +7,10 @@ import type { CheckFailure } from "../../authoring/define-acceptance.ts";
 import { isIndexObject } from "../../model/names/names.ts";
 import { factsOfTicket } from "../../model/names/request-facts.ts";
 import { jsonEqual } from "../../model/values/json-values.ts";
-import { isNewEffect } from "../effects/emitted.ts";
 import { deriveIndexWrites, type IndexWrites } from "../constraints/index-writes.ts";
+import { isNewEffect } from "../effects/emitted.ts";
 import type { ReadObject } from "../indexes/object-reader.ts";
-import type { AcceptanceRecord, RecordedWrite } from "../records/record.ts";
+import { type AcceptanceRecord, type RecordedWrite, valuesBefore } from "../records/record.ts";
 import { MAY, resolveScope, type Scope, type ScopedRequest } from "../scope/scope.ts";
 
 /** `record` has its values as they are stored, before any upgrade. */
@@ -20,8 +20,7 @@ export function checkScope(
   facts = factsOfTicket(record),
 ): Scope | CheckFailure {
   const { name } = request.operation;
-  const before = new Map(record.reads.map(({ object, value }) => [object, value]));
-  for (const write of record.writes) before.set(write.object, write.before);
+  const before = valuesBefore(record);
   const read: ReadObject = (object) => before.get(object);
   const scope = resolveScope(request, facts, read);
   if (scope.kind === "failed") return { check: scope.check, detail: scope.detail };

@@ -10,9 +10,8 @@ import { ownField } from "../../model/values/json-values.ts";
 import { type PolicyRequest, unreadableAmong } from "../policies/check-policies.ts";
 import { viewOf } from "../records/acceptance-view.ts";
 import type { AcceptanceRoutine } from "../records/application.ts";
-import { planOf } from "../scope/plan.ts";
+import { pathsOf, planOf } from "../scope/plan.ts";
 import { emptyResult, type StepResult } from "../scope/scope.ts";
-import { pathsOf } from "../scope/step-paths.ts";
 import { derivesRefusals } from "./derived.ts";
 
 export interface DueRefusal {

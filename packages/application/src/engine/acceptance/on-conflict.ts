@@ -1,7 +1,7 @@
 /** Checks the `onConflict` of operations, which maps conflicts to refusals. */
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
 import type { Predicates } from "../../model/contract/invariant-contract.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { nearestName } from "../../model/values/nearest.ts";
 import { conflictKey, conflictsOf, constraintsOf } from "../constraints/constraints.ts";
 import { withPredicates } from "../constraints/predicates.ts";

@@ -4,7 +4,7 @@
  */
 import { type ConflictError, InvariantViolated, withConflict } from "../../authoring/conflict-errors.ts";
 import type { AcceptanceView } from "../../authoring/views.ts";
-import { isAccepted } from "../../model/values/is-accepted.ts";
+import { isAccepted } from "../../model/values/attempt.ts";
 import { checkInvariants, type Invariants } from "../constraints/check-values.ts";
 import type { AcceptanceRoutine } from "../records/application.ts";
 

@@ -3,8 +3,8 @@
  * has a routine and every refusal a predicate. The bundler uses it to reject incomplete applications.
  */
 import { fail, ok, type Result } from "@redoubt/shared";
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { readersOf } from "../../model/schemas/contract-readers.ts";
 import { ownField } from "../../model/values/json-values.ts";
 import { INVALID_CODE, takesCode } from "../accounts/code-text.ts";

@@ -6,6 +6,7 @@ import { codeRefusal } from "../accounts/codes.ts";
 import { accountRequestOf } from "../accounts/credentials.ts";
 import { refusalProblem } from "../constraints/refusal-problem.ts";
 import { viewOf } from "../records/acceptance-view.ts";
+import { beforeWrites } from "../records/record.ts";
 import { dueRefusal, type DueRefusal } from "./due-refusal.ts";
 import type { TestedChange } from "./tested-change.ts";
 
@@ -59,9 +60,8 @@ export function checkRefusalIsDue(change: TestedChange): CheckFailure | undefine
 function refusalOf(change: TestedChange, hides: boolean): DueRefusal | undefined {
   const { contract, operation, routine, inScope, upgraded, scope, id } = change;
   if (!scope || Object.keys(operation.refusals).length === 0) return undefined;
-  const reads = [...inScope.reads, ...inScope.writes.map(({ object, before }) => ({ object, value: before }))];
   const policies = hides ? change.application.policies : undefined;
-  const record = { ...inScope, reads, writes: [] };
+  const record = beforeWrites(inScope);
   return dueRefusal(operation, routine, { contract, policies, record, scope, lookedUp: upgraded.reads, id });
 }
 

@@ -1,13 +1,14 @@
 /** The checks of the writes and the reply of a request that succeeded. */
 import type { CheckFailure } from "../../authoring/define-acceptance.ts";
+import type { AcceptanceView } from "../../authoring/views.ts";
 import { objectContractOf } from "../../model/contract/contract-json.ts";
 import { readersOf, valueProblem } from "../../model/schemas/contract-readers.ts";
 import { jsonEqual } from "../../model/values/json-values.ts";
 import { hasAccount } from "../accounts/account-part.ts";
 import { accountRequestOf, checkAccount } from "../accounts/credentials.ts";
 import { checkInvariants } from "../constraints/check-values.ts";
-import { acceptWithEffects } from "../effects/judge-effects.ts";
 import { checkPolicies } from "../policies/check-policies.ts";
+import type { AcceptanceRoutine } from "../records/application.ts";
 import { exposedView } from "../records/exposure.ts";
 import { checkChange } from "./change.ts";
 import { derivedReply } from "./derived.ts";
@@ -84,4 +85,19 @@ export function checkPermissions(change: TestedChange): CheckFailure | undefined
   const { application, contract, inScope: record, upgraded, scope, notes } = change;
   if (record.isWanted) return undefined;
   return checkPolicies({ contract, policies: application.policies, record, scope, lookedUp: upgraded.reads, notes });
+}
+
+/** The test must read `view.effects` even where it expects none. */
+function acceptWithEffects(routine: AcceptanceRoutine | undefined, view: AcceptanceView): CheckFailure | undefined {
+  let isJudged = false;
+  const failure = routine?.accept?.({
+    ...view,
+    get effects() {
+      isJudged = true;
+      return view.effects;
+    },
+  });
+  if (failure || isJudged) return failure;
+  const detail = `the acceptance test of ${view.operation} must judge its effects: use emits(), or read view.effects`;
+  return { check: "effects-unjudged", detail };
 }

@@ -1,5 +1,6 @@
 /** The objects that Redoubt keeps for a user, and what an account operation knows of them. */
 import type { RequestFacts } from "../../model/names/request-facts.ts";
+import type { Write } from "../records/record.ts";
 import type { Scope } from "../scope/scope.ts";
 
 export const CREDENTIAL = "$credential";
@@ -18,11 +19,6 @@ export interface AccountRequest extends Pick<RequestFacts, "id" | "now" | "princ
   /** The objects in the request's scope with their values before it. Only `$codes` can be of several users. */
   readonly before: ReadonlyMap<string, unknown>;
   readonly results: Scope["results"] | undefined;
-}
-
-export interface Write {
-  readonly object: string;
-  readonly value: unknown;
 }
 
 export interface Stored<Value> {

@@ -8,6 +8,7 @@ import { CODE_MAILS_MAX, type CodeMailContract } from "../../model/contract/user
 import { userOf } from "../../model/names/names.ts";
 import { nameHash } from "../../model/values/name-hash.ts";
 import { objectsOfEffect } from "../effects/emitted.ts";
+import type { Write } from "../records/record.ts";
 import type { Codes } from "./account-schemas.ts";
 import {
   type AccountRequest,
@@ -16,7 +17,6 @@ import {
   isDisabled,
   type Stored,
   withoutFingerprint,
-  type Write,
 } from "./account-state.ts";
 import { afterCodeMail, type CodeMail, type CodePurpose, INVALID_CODE, purposeOf, takesCode } from "./code-text.ts";
 import { valueAtPath } from "./sealing.ts";

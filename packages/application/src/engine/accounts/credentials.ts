@@ -10,16 +10,9 @@ import { typeOfObject } from "../../model/names/names.ts";
 import { factsOfTicket } from "../../model/names/request-facts.ts";
 import { jsonEqual } from "../../model/values/json-values.ts";
 import type { BuiltIn } from "../records/built-in.ts";
-import type { AcceptanceRecord, OperationResult } from "../records/record.ts";
+import { type AcceptanceRecord, type OperationResult, valuesBefore, type Write } from "../records/record.ts";
 import { ACCOUNT_PART, type AccountPart, isStaffAction, splitAccountPart } from "./account-part.ts";
-import {
-  type AccountRequest,
-  credentialOf,
-  deletionOf,
-  isAccountObject,
-  isDisabled,
-  type Write,
-} from "./account-state.ts";
+import { type AccountRequest, credentialOf, deletionOf, isAccountObject, isDisabled } from "./account-state.ts";
 import { withRevokedCodes } from "./addresses.ts";
 import { sendsCode } from "./code-text.ts";
 import { codesOf, sendingWrites, usingWrites } from "./codes.ts";
@@ -91,8 +84,7 @@ export function withAccount(
 
 /** The scope check has passed, so the objects in the record are the ones that the request names. */
 export function accountRequestOf(record: AcceptanceRecord, results: AccountRequest["results"]): AccountRequest {
-  const before = new Map(record.reads.map(({ object, value }) => [object, value]));
-  for (const write of record.writes) before.set(write.object, write.before);
+  const before = valuesBefore(record);
   const { input, now, principal } = record;
   return { input, now, principal, id: factsOfTicket(record).id, before, results };
 }

@@ -1,4 +1,5 @@
 /** The built-in operation that revokes tokens: one by listing its id, or all by changing the credential's fingerprint. */
+import type { Write } from "../records/record.ts";
 import type { LogoutInput, Revoked } from "./account-schemas.ts";
 import {
   type AccountRequest,
@@ -8,7 +9,6 @@ import {
   REVOKED_MAX,
   storedOf,
   withoutFingerprint,
-  type Write,
 } from "./account-state.ts";
 
 export const revokedOf = (request: AccountRequest) => storedOf<Revoked>(request, REVOKED);

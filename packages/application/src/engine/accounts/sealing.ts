@@ -2,22 +2,19 @@
 import type { OperationContract } from "../../model/contract/contract-json.ts";
 import type { SecretsContract } from "../../model/contract/users-contract.ts";
 import type { FieldProblem } from "../../model/names/template.ts";
-import { deserializeSchema, type ReadValue, type ValueReader } from "../../model/schemas/deserialize-schema.ts";
+import { readerOf } from "../../model/schemas/contract-readers.ts";
+import type { ReadValue } from "../../model/schemas/deserialize-schema.ts";
 import { isObject } from "../../model/values/json-values.ts";
 
 /** Replaces a login's password, so that nothing derived from it is stored. */
 export const OMITTED_PASSWORD = "(omitted)";
-
-const readers = new WeakMap<SecretsContract, ValueReader>();
 
 /**
  * The input that a client sent, without the fields that the schema drops (a repeated password, say). Problems name only the
  * kind of a value: a number or a length may be a secret in the wrong place.
  */
 export function readSentInput(secrets: SecretsContract, input: unknown): ReadValue {
-  const reader = readers.get(secrets) ?? deserializeSchema(secrets.rules);
-  readers.set(secrets, reader);
-  const read = reader.read(input);
+  const read = readerOf(secrets.rules).read(input);
   return read.ok ? read : { ok: false, problems: read.problems.map(withoutValue) };
 }
 

@@ -1,14 +1,7 @@
 /** What the actions `disable`, `enable` and `delete` do to the account that `account.user` names. */
 import type { StaffAction } from "../../model/contract/users-contract.ts";
-import {
-  type AccountRequest,
-  credentialOf,
-  deletionOf,
-  DISABLED,
-  isDisabled,
-  passwordOf,
-  type Write,
-} from "./account-state.ts";
+import type { Write } from "../records/record.ts";
+import { type AccountRequest, credentialOf, deletionOf, DISABLED, isDisabled, passwordOf } from "./account-state.ts";
 import { codesOf, revokingWrites } from "./codes.ts";
 import { revokedOf } from "./logouts.ts";
 

@@ -3,9 +3,9 @@
  * the new version reads them, or the names of index objects to delete. Testers compute the batch again with their own
  * upgrades. Everything else that the step writes is derived from it, like any index write (batch-writes.ts).
  */
-import { canonicalJson } from "@redoubt/shared";
 import { type ContractJson, type ObjectContract, objectContractOf } from "../../model/contract/contract-json.ts";
 import type { Predicates } from "../../model/contract/invariant-contract.ts";
+import { jsonBytes } from "../../model/contract/outbox.ts";
 import { fieldValue, scalarOf } from "../indexes/index-entries.ts";
 import { entriesOf } from "../indexes/object-entries.ts";
 import {
@@ -67,7 +67,7 @@ export function nextBatch(
     const row: BatchRow = [object, value === null || parts.length === 0 ? null : recordOf(type, parts, value)];
     const violated =
       type.checkedAt === contract.indexBuild ? violatedBy({ contract, predicates }, object, value) : undefined;
-    bytes += new TextEncoder().encode(canonicalJson(violated ? [row, object, violated] : row)).length;
+    bytes += jsonBytes(violated ? [row, object, violated] : row);
     indexObjects += parts.reduce((sum, part) => sum + costOf(type, part, value), 1);
     // Two objects with the same unique value must fit into one batch.
     if (rows.length >= 2 && (bytes > BYTES_MAX || indexObjects > INDEX_OBJECTS_MAX)) break;

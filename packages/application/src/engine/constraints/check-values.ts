@@ -1,7 +1,6 @@
 /** The invariants that concern one object. Values are in the current schema, and no report quotes one. */
 import { type Conflict, invariantReport } from "@redoubt/shared";
 import type { CheckFailure } from "../../authoring/define-acceptance.ts";
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import {
   type ContractJson,
   type ObjectContract,
@@ -9,6 +8,7 @@ import {
   type Scalar,
 } from "../../model/contract/contract-json.ts";
 import type { Predicates } from "../../model/contract/invariant-contract.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { copyOf, jsonEqual, ownField } from "../../model/values/json-values.ts";
 import { fieldValue, scalarOf } from "../indexes/index-entries.ts";
 import type { ObjectChange } from "../indexes/index-store.ts";

@@ -1,8 +1,9 @@
 /** The predicates that acceptance.ts declares under `$invariants`. */
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
 import type { Predicates } from "../../model/contract/invariant-contract.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { CONSTRAINT_NAME, isReserved } from "../../model/names/names.ts";
+import { attempt } from "../../model/values/attempt.ts";
 import { sha256 } from "../../model/values/hashes.ts";
 import { copyOf, ownField } from "../../model/values/json-values.ts";
 
@@ -16,13 +17,8 @@ export const predicatesOf = (predicates: Predicates | undefined, type: string): 
   ownField(predicates, type) as Predicates[string] | undefined;
 
 /** A predicate that throws does not hold. */
-export function holds(predicate: (value: unknown) => unknown, value: unknown): boolean {
-  try {
-    return predicate(copyOf(value)) === true;
-  } catch {
-    return false;
-  }
-}
+export const holds = (predicate: (value: unknown) => unknown, value: unknown): boolean =>
+  attempt(() => predicate(copyOf(value))) === true;
 
 export function predicateProblems(contract: ContractJson, predicates: Predicates | undefined): ContractProblem[] {
   const problems: ContractProblem[] = [];

@@ -3,23 +3,21 @@ import { canonicalJson, isNestedWithin, LIMITS } from "@redoubt/shared";
 import type { CheckFailure } from "../../authoring/define-acceptance.ts";
 import type { Effect } from "../../authoring/effect-types.ts";
 import type { ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
-import { EFFECT_LIMITS, type EffectContract } from "../../model/contract/effect-contract.ts";
+import { EFFECT_LIMITS } from "../../model/contract/effect-contract.ts";
 import { jsonBytes, OUTBOX_TYPE, PAYLOAD_TYPE } from "../../model/contract/outbox.ts";
-import { normalizedValue, valueProblem } from "../../model/schemas/contract-readers.ts";
-import { deserializeSchema, type ValueReader } from "../../model/schemas/deserialize-schema.ts";
+import { normalizedValue, readerOf, valueProblem } from "../../model/schemas/contract-readers.ts";
+import type { ValueReader } from "../../model/schemas/deserialize-schema.ts";
 import { jsonEqual } from "../../model/values/json-values.ts";
 import { plainJson } from "../../model/values/plain-json.ts";
 import type { JudgedChange } from "../records/built-in.ts";
 import type { OutboxEntry } from "../records/outbox-schemas.ts";
-import type { RecordedWrite } from "../records/record.ts";
+import type { RecordedWrite, Write } from "../records/record.ts";
 import { effectLabel, type Facts, placedEffects } from "../records/recorded-effects.ts";
 
 interface Emitting {
   readonly contract: ContractJson;
   readonly operation: OperationContract;
 }
-
-type Write = { readonly object: string; readonly value: unknown };
 
 /**
  * Each name has its own positions, so a retry after a restore gives an effect the same key even if it emits others besides.
@@ -46,17 +44,14 @@ export function objectsOfEffect(
   ];
 }
 
-const readers = new WeakMap<EffectContract, ValueReader>();
-
-function readerOf({ effects = {} }: ContractJson, name: string): ValueReader | undefined {
+function payloadReaderOf({ effects = {} }: ContractJson, name: string): ValueReader | undefined {
   const effect = Object.hasOwn(effects, name) ? effects[name] : undefined;
-  if (effect && !readers.has(effect)) readers.set(effect, deserializeSchema(effect.rules));
-  return effect && readers.get(effect);
+  return effect && readerOf(effect.rules);
 }
 
 /** A payload as it is stored. */
 export const normalizedPayload = (contract: ContractJson, name: string, given: unknown): unknown =>
-  normalizedValue(readerOf(contract, name), plainJson(given, `the payload of "${name}"`));
+  normalizedValue(payloadReaderOf(contract, name), plainJson(given, `the payload of "${name}"`));
 
 /** What is wrong with one more effect after the earlier ones. */
 function problemOf({ contract, operation }: Emitting, effect: Effect, earlier: readonly Effect[]): string | undefined {
@@ -70,7 +65,7 @@ function problemOf({ contract, operation }: Emitting, effect: Effect, earlier: r
     return `at of "${name}" must be whole milliseconds since 1970`;
   if (!isNestedWithin(canonicalJson(payload), EFFECT_LIMITS.payloadDepthMax))
     return `the payload of "${name}" is nested more than ${EFFECT_LIMITS.payloadDepthMax} levels deep`;
-  const wrong = valueProblem(readerOf(contract, name), payload);
+  const wrong = valueProblem(payloadReaderOf(contract, name), payload);
   return wrong && `the payload of "${name}": ${wrong}`;
 }
 

@@ -4,8 +4,7 @@ import { CALL_DETAIL_LENGTH_MAX, type CallOutcome } from "../../authoring/calls.
 import type { ContractJson } from "../../model/contract/contract-json.ts";
 import { type CallContract, EFFECT_LIMITS, type EffectContract } from "../../model/contract/effect-contract.ts";
 import { jsonBytes } from "../../model/contract/outbox.ts";
-import { normalizedInput } from "../../model/schemas/contract-readers.ts";
-import { deserializeSchema } from "../../model/schemas/deserialize-schema.ts";
+import { normalizedInput, readerOf } from "../../model/schemas/contract-readers.ts";
 import { problemSentence } from "../../model/schemas/expected.ts";
 import { nameHash } from "../../model/values/name-hash.ts";
 import type { OutboxInput } from "../records/outbox-schemas.ts";
@@ -24,7 +23,7 @@ function excessIn(payload: unknown): string | undefined {
 
 /** The outcome of a call that got this body with a 2xx status. Fields that the schema drops are not kept. */
 export function readResponse({ response }: CallContract, status: number, body: unknown): CallOutcome {
-  const read = deserializeSchema(response).read(body);
+  const read = readerOf(response).read(body);
   const problem = read.ok ? excessIn(read.value) : problemSentence(read.problems);
   if (read.ok && problem === undefined) return { response: read.value, failure: null };
   // Cutting may split a surrogate pair.

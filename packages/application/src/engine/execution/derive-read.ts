@@ -22,7 +22,7 @@ import type { AcceptanceRecord, OperationResult, PolicyNotes } from "../records/
 import { recordOfStored, type StoredRecord } from "../records/stored-record.ts";
 import type { Scope } from "../scope/scope.ts";
 
-/** The replica has evaluated the access list. Bundles outlive releases, so this form must stay readable for older threads. */
+/** The replica has evaluated the access list. */
 export interface StoredRead extends Omit<StoredRecord, "writes" | "accesses" | "reply"> {
   readonly results: Scope["results"];
   readonly policy?: Scope["policy"];

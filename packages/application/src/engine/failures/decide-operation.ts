@@ -1,7 +1,7 @@
 /** Runs an operation in a worker like `runOperation`, but returns the failures that testers can verify instead of throwing them. */
 import type { Failure } from "@redoubt/shared";
 import { ObjectExists } from "../../authoring/conflict-errors.ts";
-import { isAccepted } from "../../model/values/is-accepted.ts";
+import { isAccepted } from "../../model/values/attempt.ts";
 import { conflictFailure, policyFailure } from "../constraints/reports.ts";
 import { loadScope, type OperationRun, runHandler, stepsOf } from "../execution/handler-run.ts";
 import type { FinishedOperation, OperationSteps, Values } from "../execution/operation-steps.ts";

@@ -6,18 +6,16 @@ import { must, resultsIn } from "../../authoring/combinators.ts";
 import type { ContractDefinition } from "../../authoring/define-contract.ts";
 import type { Transaction } from "../../authoring/define-execution.ts";
 import type { AcceptanceView } from "../../authoring/views.ts";
-import { factsOfTicket } from "../../model/names/request-facts.ts";
+import { mustPrepare } from "../../test-kit/cluster/must-compile.ts";
 import { storedBytes } from "../../test-kit/cluster/stored-state.ts";
 import { TestKit } from "../../test-kit/cluster/test-kit.ts";
-import { prepareAcceptance } from "../acceptance/prepare-acceptance.ts";
 import { withPredicates } from "../constraints/predicates.ts";
 import { reportedConflict } from "../constraints/reports.ts";
-import { storedOutput } from "../execution/stored-output.ts";
 import { parseObject } from "../records/parsed-objects.ts";
 import type { StoredRecord } from "../records/stored-record.ts";
 import { StoredData } from "../requests/stored-data.ts";
-import { decideOperation } from "./decide-operation.ts";
 import { judgeStored } from "./judge-stored.ts";
+import { runAtWorker } from "./worker.test-support.ts";
 
 const seat = z.strictObject({
   id: z.string(),
@@ -101,44 +99,19 @@ const NEW: Seat = { ...A, id: "c", code: "C", start: 50, end: 60 };
 for (const each of [A, B]) kit.put(`seat/${each.id}`, each);
 kit.put("counter/a", 7);
 const { contract } = kit;
-const prepared = prepareAcceptance(contract, routines);
-if (!prepared.ok) throw new Error(JSON.stringify(prepared.error));
-const application = prepared.value;
+const application = mustPrepare(contract, routines);
 const bytesOf = (object: string) => storedBytes(contract, object, kit.value(object));
 
 /** The entry of an honest execution server. A request that succeeds gives the evidence with which a liar could claim otherwise. */
 async function run(operation: string, input: object) {
-  const ticket = { operation, principal: "backend", now: 1, seed: "5".repeat(64) };
-  const decided = await decideOperation({
-    ...ticket,
-    contract,
-    handlers,
-    routines,
-    input,
-    requestId: "r",
-    deriveId: factsOfTicket(ticket).id,
-    read: (object) => kit.value(object),
-    describe: String,
-    hasOwnUpgrades: false,
-  });
-  const { reply, writes } = storedOutput(contract, operation, decided, () => null);
-  const reads = new Set([...decided.reads, ...writes.map(({ object }) => object)]);
+  const decided = await runAtWorker(kit, { handlers, routines }, { principal: "backend", operation, input });
+  const { wanted, writes, record } = decided;
   const read = (object: string) => {
-    reads.add(object);
+    if (!record.reads.some((each) => each.object === object)) record.reads.push({ object, bytes: bytesOf(object) });
     return bytesOf(object);
   };
   const derived = decided.failure ? undefined : new StoredData(contract).deriveIndexWrites(writes, read);
-  const failure = decided.failure ?? (derived?.kind === "failed" ? derived.failure : undefined);
-  const isOfHandler = operation in handlers && reply.status === 200;
-  const wanted = isOfHandler ? { reply: `{"body":${reply.body},"status":200}`, writes } : undefined;
-  const record = {
-    ...ticket,
-    applicationVersion: "",
-    input: canonicalJson(input),
-    reads: [...reads].map((object) => ({ object, bytes: bytesOf(object) })),
-    writes: [],
-  };
-  return { failure, wanted, record };
+  return { failure: decided.failure ?? (derived?.kind === "failed" ? derived.failure : undefined), wanted, record };
 }
 
 const judge = (record: Omit<StoredRecord, "reply">, entry: FailureEntry) =>

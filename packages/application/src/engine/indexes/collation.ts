@@ -3,7 +3,7 @@
  * to the order of the values. A collation gives that order, and says how far the two can differ.
  */
 import type { CollationName, JsonSchema, Scalar } from "../../model/contract/contract-json.ts";
-import { alternativesOf } from "../../model/contract/http-contract.ts";
+import { alternativesOf } from "../../model/contract/json-schema.ts";
 import { mayBeCut } from "./index-entries.ts";
 
 /** Follows every sort key that begins with what it is appended to. */

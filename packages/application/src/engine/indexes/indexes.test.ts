@@ -5,11 +5,12 @@ import { compileContract } from "../../compiler/definition/compile-contract.ts";
 import type { OperationContract } from "../../model/contract/contract-json.ts";
 import { escapeKey } from "../../model/names/names.ts";
 import { factsOfTicket } from "../../model/names/request-facts.ts";
+import { mustCompile } from "../../test-kit/cluster/must-compile.ts";
 import { deriveIndexWrites } from "../constraints/index-writes.ts";
 import { resolveScope } from "../scope/scope.ts";
 
 const read = { title: "Read", output: z.null(), readOnly: true };
-const compiled = compileContract({
+const contract = mustCompile({
   name: "rows",
   title: "Rows",
   version: 1,
@@ -54,8 +55,6 @@ const compiled = compileContract({
     tags: { ...read, input: z.object({}), access: [{ distinct: "row", field: "tags", limit: 50, as: "page" }] },
   },
 });
-if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
-const contract = compiled.value;
 const operation = (name: string) => contract.operations[name] as OperationContract;
 const facts = factsOfTicket({ principal: "tester", now: 0, seed: "" });
 

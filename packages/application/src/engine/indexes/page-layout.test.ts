@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { compileContract } from "../../compiler/definition/compile-contract.ts";
 import type { OperationContract } from "../../model/contract/contract-json.ts";
 import { factsOfTicket } from "../../model/names/request-facts.ts";
 import { sha256 } from "../../model/values/hashes.ts";
+import { mustCompile } from "../../test-kit/cluster/must-compile.ts";
 import { checkScope } from "../acceptance/check-scope.ts";
 import { deriveIndexWrites } from "../constraints/index-writes.ts";
 import { resolveScope } from "../scope/scope.ts";
 
-const compiled = compileContract({
+const contract = mustCompile({
   name: "rows",
   title: "Rows",
   version: 1,
@@ -29,8 +29,6 @@ const compiled = compileContract({
     },
   },
 });
-if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
-const contract = compiled.value;
 const operation = (name: string) => contract.operations[name] as OperationContract;
 const ticket = { principal: "tester", now: 0, seed: "" };
 

@@ -5,13 +5,12 @@ import { must } from "../../authoring/combinators.ts";
 import type { AcceptanceView } from "../../authoring/views.ts";
 import { withPolicies } from "../../compiler/definition/describe-policies.ts";
 import { factsOfTicket } from "../../model/names/request-facts.ts";
+import { mustPrepare } from "../../test-kit/cluster/must-compile.ts";
 import { storedBytes } from "../../test-kit/cluster/stored-state.ts";
-import { prepareAcceptance } from "../acceptance/prepare-acceptance.ts";
 import { runAcceptance } from "../acceptance/run-acceptance.ts";
 import { deriveRead } from "../execution/derive-read.ts";
-import { storedOutput } from "../execution/stored-output.ts";
-import { decideOperation } from "../failures/decide-operation.ts";
 import { judgeStored } from "../failures/judge-stored.ts";
+import { runAtWorker } from "../failures/worker.test-support.ts";
 import { parseObject } from "../records/parsed-objects.ts";
 import { StoredData } from "../requests/stored-data.ts";
 import { visibleObjectsOf } from "../scope/scope.ts";
@@ -19,9 +18,8 @@ import { handlers, routines, TASK, tracker } from "./tracker.test-support.ts";
 
 const kit = tracker();
 function applicationOf(acceptance: unknown) {
-  const prepared = prepareAcceptance(kit.contract, acceptance);
-  if (!prepared.ok) throw new Error(JSON.stringify(prepared.error));
-  return { ...prepared.value, contract: withPolicies(kit.contract, prepared.value.policies) };
+  const prepared = mustPrepare(kit.contract, acceptance);
+  return { ...prepared, contract: withPolicies(kit.contract, prepared.policies) };
 }
 const application = applicationOf(routines);
 const { contract } = application;
@@ -30,28 +28,11 @@ const versionsOf = (objects: readonly string[]) => objects.map((object) => ({ ob
 const ticketOf = (principal: string, operation: string) => ({ operation, principal, now: 1, seed: "5".repeat(64) });
 
 async function atWorker(principal: string, operation: string, input: object, acceptance: unknown = routines) {
-  const ticket = ticketOf(principal, operation);
-  const decided = await decideOperation({
-    ...ticket,
-    contract,
-    handlers,
-    routines: acceptance,
-    input,
-    requestId: "r",
-    describe: String,
-    hasOwnUpgrades: false,
-    deriveId: factsOfTicket(ticket).id,
-    read: (object) => kit.value(object),
-  });
-  const { reply, writes } = storedOutput(contract, operation, decided, () => null);
-  const wanted = operation in handlers && { wanted: { reply: `{"body":${reply.body},"status":200}`, writes } };
-  const reads = versionsOf([...new Set([...decided.reads, ...writes.map(({ object }) => object)])]);
-  const judge = (failure: FailureEntry) => {
-    const entry = { ...failure, ...wanted };
-    const stored = { ...ticket, applicationVersion: "", input: canonicalJson(input), reads, writes: [] };
-    return judgeStored(application, { ...stored, reply: failureReply(entry) }, parseObject);
-  };
-  return { failure: decided.failure, judge };
+  const code = { handlers, routines: acceptance };
+  const { failure, wanted, record } = await runAtWorker(kit, code, { principal, operation, input }, contract);
+  const judge = (entry: FailureEntry) =>
+    judgeStored(application, { ...record, reply: failureReply({ ...entry, wanted }) }, parseObject);
+  return { failure, judge };
 }
 
 function atReplica(principal: string, operation: string, input: object, tests = application) {

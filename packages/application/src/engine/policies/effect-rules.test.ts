@@ -1,15 +1,13 @@
-import { canonicalJson, failureReply } from "@redoubt/shared";
+import { failureReply } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import type { EffectRuleView } from "../../authoring/policy-types.ts";
 import { withPolicies } from "../../compiler/definition/describe-policies.ts";
 import { requiredEdits } from "../../compiler/review/required-edits.ts";
 import { withoutSecondCheck } from "../../compiler/review/second-checks.ts";
 import { lostProtections, openings } from "../../compiler/versions/protections.ts";
-import { factsOfTicket } from "../../model/names/request-facts.ts";
-import { storedBytes } from "../../test-kit/cluster/stored-state.ts";
-import { prepareAcceptance } from "../acceptance/prepare-acceptance.ts";
-import { decideOperation } from "../failures/decide-operation.ts";
+import { mustPrepare } from "../../test-kit/cluster/must-compile.ts";
 import { judgeStored } from "../failures/judge-stored.ts";
+import { runAtWorker } from "../failures/worker.test-support.ts";
 import { parseObject } from "../records/parsed-objects.ts";
 import { handlers, payouts, routines } from "./payouts.test-support.ts";
 import { policiesIn } from "./prepare-policies.ts";
@@ -29,29 +27,12 @@ test("an operation that forgets its state check pays once", async () => {
 });
 
 test("a worker reports the violation, and a tester verifies it", async () => {
-  const kit = payouts();
-  const ticket = { operation: "pay", principal: "user:ada", now: 1, seed: "5".repeat(64) };
-  const input = { id: "paid", extra: 0 };
-  const { failure, reads } = await decideOperation({
-    ...ticket,
-    contract,
-    handlers,
-    routines,
-    input,
-    requestId: "r",
-    describe: String,
-    hasOwnUpgrades: false,
-    deriveId: factsOfTicket(ticket).id,
-    read: (object) => kit.value(object),
-  });
+  const request = { principal: "user:ada", operation: "pay", input: { id: "paid", extra: 0 } };
+  const { failure, record } = await runAtWorker(payouts(), { handlers, routines }, request);
   expect(failure).toMatchObject({ kind: "bug", ...DENIED });
-  const application = prepareAcceptance(contract, routines);
-  if (!application.ok || !failure) throw new Error("nothing to verify");
-  const versions = reads.map((object) => ({ object, bytes: storedBytes(contract, object, kit.value(object)) }));
-  const stored = { ...ticket, applicationVersion: "", input: canonicalJson(input), reads: versions, writes: [] };
-  expect(judgeStored(application.value, { ...stored, reply: failureReply(failure) }, parseObject)).toEqual({
-    pass: true,
-  });
+  if (!failure) throw new Error("nothing to verify");
+  const reported = { ...record, reply: failureReply(failure) };
+  expect(judgeStored(mustPrepare(contract, routines), reported, parseObject)).toEqual({ pass: true });
 });
 
 test("a rule sees the payload, the caller, the change and the lookups", async () => {

@@ -4,7 +4,7 @@ import { compileContract } from "../../compiler/definition/compile-contract.ts";
 import { withPolicies } from "../../compiler/definition/describe-policies.ts";
 import { withoutSecondCheck } from "../../compiler/review/second-checks.ts";
 import { withStrength } from "../../compiler/review/strength.ts";
-import { problemText } from "../../test-kit/cluster/test-kit.ts";
+import { problemText } from "../../test-kit/cluster/must-compile.ts";
 import { prepareAcceptance } from "../acceptance/prepare-acceptance.ts";
 import { definition, routines, tracker } from "./tracker.test-support.ts";
 

@@ -1,9 +1,9 @@
 /** Takes `$policies`, `$across` and `$effects` from acceptance.ts, and checks their form. */
 import { checkedTypesOf } from "../../authoring/marks.ts";
 import type { Policy } from "../../authoring/policy-types.ts";
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
 import { POLICY_ACTIONS } from "../../model/contract/policy-contract.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { CONSTRAINT_NAME, isReserved } from "../../model/names/names.ts";
 import { ownField } from "../../model/values/json-values.ts";
 import type { Policies } from "../records/application.ts";

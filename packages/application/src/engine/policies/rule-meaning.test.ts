@@ -3,11 +3,11 @@ import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { defineContract } from "../../authoring/define-contract.ts";
 import type { PolicyViewOf } from "../../authoring/policy-types.ts";
-import { compileContract } from "../../compiler/definition/compile-contract.ts";
 import { requiredEdits } from "../../compiler/review/required-edits.ts";
 import { checkUpgrades } from "../../compiler/versions/check-upgrades.ts";
 import { compareContracts } from "../../compiler/versions/compatibility.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
+import { mustCompile } from "../../test-kit/cluster/must-compile.ts";
 import { TestKit, type TrialRequest } from "../../test-kit/cluster/test-kit.ts";
 
 const text = z.string();
@@ -172,14 +172,12 @@ test.each<[Rule, string]>([
 describe("an upgrade of a field that a lookup uses", () => {
   function compiled(version: number, objects: object = {}): ContractJson {
     const all = { ...definition.objects, ...objects };
-    const result = compileContract({
+    return mustCompile({
       ...definition,
       version,
       objects: all,
       operations: { list: definition.operations.list },
     });
-    if (!result.ok) throw new Error(JSON.stringify(result.error));
-    return result.value;
   }
   type Old = Record<string, unknown>;
   function editsOf(type: "note" | "folder", upgrade: (old: Old) => object): string[] {

@@ -4,8 +4,7 @@
  * in its view, and the literals of the application's code.
  */
 import type { JsonSchema } from "../../model/contract/contract-json.ts";
-import { alternativesOf, fieldSchemas, itemsOf } from "../../model/contract/http-contract.ts";
-import { requires } from "../../model/contract/json-schema.ts";
+import { alternativesOf, fieldSchemas, itemsOf, requires } from "../../model/contract/json-schema.ts";
 import { literalsOf } from "../../model/schemas/schema-path.ts";
 import { ownField } from "../../model/values/json-values.ts";
 import { courseOf, probe, type Probe, type Rule } from "./probe.ts";

@@ -8,14 +8,12 @@ import { typeOfObject } from "../../model/names/names.ts";
 import { ownField } from "../../model/values/json-values.ts";
 import { viewOf } from "../records/acceptance-view.ts";
 import type { AcceptanceRoutine } from "../records/application.ts";
-import type { AcceptanceRecord } from "../records/record.ts";
+import { type AcceptanceRecord, beforeWrites } from "../records/record.ts";
 import type { Scope } from "../scope/scope.ts";
 
 /** What the execution server wrote and replied is left out. */
-function viewBefore(record: AcceptanceRecord, results: Scope["results"] | undefined): AcceptanceView {
-  const reads = [...record.reads, ...record.writes.map(({ object, before }) => ({ object, value: before }))];
-  return viewOf({ ...record, reads, writes: [], reply: { status: 200, body: undefined } }, results);
-}
+const viewBefore = (record: AcceptanceRecord, results: Scope["results"] | undefined): AcceptanceView =>
+  viewOf({ ...beforeWrites(record), reply: { status: 200, body: undefined } }, results);
 
 /**
  * The names of such objects in a change that has passed its test. `resultsIn` and `emits` may copy from the server's

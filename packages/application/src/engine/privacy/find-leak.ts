@@ -3,6 +3,7 @@ import type { CheckFailure } from "../../authoring/define-acceptance.ts";
 import { type ContractJson, objectContractOf, operationOf } from "../../model/contract/contract-json.ts";
 import { PAYLOAD_TYPE } from "../../model/contract/outbox.ts";
 import { isReserved, typeOfObject } from "../../model/names/names.ts";
+import { memoized } from "../../model/values/memoized.ts";
 import { splitAccountPart } from "../accounts/account-part.ts";
 import type { AcceptanceRecord } from "../records/record.ts";
 import { checkConfidentiality, type FindConfidential, namedObjects } from "./confidentiality.ts";
@@ -56,12 +57,8 @@ function hasSearchedOwner(contract: ContractJson, owners: Iterable<[object: stri
   return false;
 }
 
-const constants = new WeakMap<ContractJson, ReadonlySet<string>>();
-
 /** The field names and the constants of all schemas, except the values that a confidential field lists. */
-function constantsOf(contract: ContractJson): ReadonlySet<string> {
-  const known = constants.get(contract);
-  if (known) return known;
+const constantsOf = memoized((contract: ContractJson): ReadonlySet<string> => {
   const [types, operations] = [Object.values(contract.objects), Object.values(contract.operations)];
   const words = new Set(
     wordsIn([types.map(({ schema }) => schema), operations.map(({ output }) => output), contract.effects]),
@@ -69,9 +66,8 @@ function constantsOf(contract: ContractJson): ReadonlySet<string> {
   for (const { schema, confidential } of types)
     for (const { field } of confidential)
       for (const word of wordsIn(Object(schema.properties)[field])) words.delete(word);
-  constants.set(contract, words);
   return words;
-}
+});
 
 function wordsIn(schemas: unknown): string[] {
   if (typeof schemas !== "object" || schemas === null) return [];

@@ -2,7 +2,7 @@
 import { failureIn, isNestedWithin, LIMITS, splitMismatch } from "@redoubt/shared";
 import type { CheckFailure } from "../../authoring/define-acceptance.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
-import { fieldSchemas, typesOf } from "../../model/contract/http-contract.ts";
+import { fieldSchemas, typesOf } from "../../model/contract/json-schema.ts";
 import type { AcceptanceRecord } from "../records/record.ts";
 import { recordOfStored, type StoredRecord } from "../records/stored-record.ts";
 import { maskText } from "./mask-text.ts";

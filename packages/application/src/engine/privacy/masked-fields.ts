@@ -5,7 +5,7 @@ import {
   type ObjectContract,
   operationOf,
 } from "../../model/contract/contract-json.ts";
-import { alternativesOf, fieldNamesOf, fieldSchemas } from "../../model/contract/http-contract.ts";
+import { fieldNamesOf } from "../../model/contract/json-schema.ts";
 import { isReserved } from "../../model/names/names.ts";
 
 export const MASK = "••••••";
@@ -14,12 +14,12 @@ export const MASK = "••••••";
 export const EXPORT_MASK = "redoubt:masked";
 
 /** In a path, it stands for every key of a record. */
-const ANY_KEY = "*";
+export const ANY_KEY = "*";
 
 /** Arrays are no step: `contacts[].phone` and `contacts.phone` are the same path. */
-const stepsOf = (path: string): string[] => path.replaceAll("[]", "").split(".");
+export const stepsOf = (path: string): string[] => path.replaceAll("[]", "").split(".");
 
-const beginsWith = (path: readonly string[], steps: readonly string[]): boolean =>
+export const beginsWith = (path: readonly string[], steps: readonly string[]): boolean =>
   steps.length <= path.length && steps.every((step, at) => step === ANY_KEY || step === path[at]);
 
 export const maskedFieldsOf = ({ confidential, sensitive = [] }: ObjectContract): string[] => [
@@ -85,43 +85,4 @@ export function maskerOf(fields: readonly string[], replace: (field: string) => 
     return Object.fromEntries(entries.filter(([, shown]) => shown !== undefined));
   };
   return (value) => (fields.length === 0 ? value : visit(value, []));
-}
-
-function hasPath(schema: JsonSchema, steps: readonly string[]): boolean {
-  const [step, ...rest] = steps;
-  if (step === undefined) return true;
-  return alternativesOf(schema).some((each) => {
-    const items = [each.items, each.prefixItems].flat().filter((item) => typeof item === "object") as JsonSchema[];
-    if (items.length > 0) return items.some((item) => hasPath(item, steps));
-    const inner = step === ANY_KEY ? each.additionalProperties : fieldSchemas(each).get(step);
-    return typeof inner === "object" && hasPath(inner as JsonSchema, rest);
-  });
-}
-
-const namesObjects = (template: string, field: string): boolean =>
-  [...template.matchAll(/\{([^}]*)\}/g)].some(([, path = ""]) => beginsWith(stepsOf(path), stepsOf(field)));
-
-/** @param templates the key or access templates, whose fields become parts of object names */
-export function compileSensitive(
-  sensitive: readonly string[] | undefined,
-  schema: JsonSchema | undefined,
-  templates: readonly string[],
-  report: (field: string, message: string) => void,
-): { readonly sensitive?: readonly string[] } {
-  if (!sensitive?.length || !schema) return {};
-  const fields = alternativesOf(schema).every(({ type }) => type === "object") ? fieldNamesOf(schema) : [];
-  for (const field of sensitive) {
-    const steps = stepsOf(field);
-    const naming = templates.find((template) => namesObjects(template, field));
-    if (!fields.includes(field) && !(fields.includes(steps[0] ?? "") && hasPath(schema, steps)))
-      report(
-        "sensitive",
-        steps.length > 1
-          ? `there is no field "${field}"`
-          : `there is no top-level field "${field}"; write a nested one as a path, such as "address.street"`,
-      );
-    else if (naming)
-      report("sensitive", `"${field}" is part of "${naming}", and the names of objects are never masked`);
-  }
-  return { sensitive };
 }

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { defineContract } from "../../authoring/define-contract.ts";
-import { compileContract } from "../../compiler/definition/compile-contract.ts";
+import { mustCompile } from "../../test-kit/cluster/must-compile.ts";
 import { ConfidentialIndex } from "./confidential-index.ts";
 import { ReplyWatch } from "./reply-watch.ts";
 
 const SECRET = "Wilhelmina Thornbury";
-const compiled = compileContract(
+const contract = mustCompile(
   defineContract({
     name: "bank",
     title: "Bank",
@@ -28,8 +28,6 @@ const compiled = compileContract(
     },
   }),
 );
-if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
-const { value: contract } = compiled;
 
 const HOLDERS = ["Amara Okafor", "Benedikt Lindqvist", "Carolina Moretti", "Dimitri Haverkamp", "Eleonora Petrenko"];
 

@@ -67,7 +67,7 @@ export interface OperationResult {
   /** Objects read, in the order of first reading. */
   readonly reads: readonly string[];
   /** New values, in the order of first writing; empty after a refusal. */
-  readonly writes: readonly { readonly object: string; readonly value: unknown }[];
+  readonly writes: readonly Write[];
 }
 
 export interface Violation {
@@ -84,3 +84,23 @@ export interface PolicyNotes {
   /** It was refused as if an object of this type were absent, because its caller may not read it. */
   unreadable?: string;
 }
+
+/** The new value of an object; null deletes it. */
+export interface Write {
+  readonly object: string;
+  readonly value: unknown;
+}
+
+/** The values that a change found, of the objects that it read or wrote. */
+export function valuesBefore({ reads, writes }: AcceptanceRecord): Map<string, unknown> {
+  const values = new Map(reads.map(({ object, value }) => [object, value]));
+  for (const { object, before } of writes) values.set(object, before);
+  return values;
+}
+
+/** The record of a request that has read all of the change's objects, and has not written yet. */
+export const beforeWrites = (record: AcceptanceRecord): AcceptanceRecord => ({
+  ...record,
+  reads: [...record.reads, ...record.writes.map(({ object, before }) => ({ object, value: before }))],
+  writes: [],
+});

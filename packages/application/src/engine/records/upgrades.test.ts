@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { defineUpgrades } from "../../authoring/define-upgrades.ts";
-import { compileContract } from "../../compiler/definition/compile-contract.ts";
+import { mustCompile } from "../../test-kit/cluster/must-compile.ts";
 import { upgradeProblems, valueNow } from "./upgrades.ts";
 
 const schema = z.strictObject({ name: z.string(), limit: z.int(), currency: z.string() });
 
 function contract(version: number, shape: z.ZodType = schema) {
-  const compiled = compileContract({
+  return mustCompile({
     name: "bank",
     title: "Bank",
     version,
@@ -22,8 +22,6 @@ function contract(version: number, shape: z.ZodType = schema) {
       },
     },
   });
-  if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
-  return compiled.value;
 }
 
 const upgrades = defineUpgrades({

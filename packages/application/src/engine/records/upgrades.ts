@@ -5,8 +5,8 @@
  * whether that is safe.
  */
 
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import { type ContractJson, objectContractOf } from "../../model/contract/contract-json.ts";
+import type { ContractProblem } from "../../model/contract/problems.ts";
 import { projected } from "../../model/schemas/schema-inclusion.ts";
 import { copyOf, ownField } from "../../model/values/json-values.ts";
 import { differsIn } from "../indexes/index-entries.ts";

@@ -3,9 +3,10 @@ import { z } from "zod";
 import { compileContract } from "../../compiler/definition/compile-contract.ts";
 import type { OperationContract } from "../../model/contract/contract-json.ts";
 import { factsOfTicket, newIdOf, newNumberOf } from "../../model/names/request-facts.ts";
+import { mustCompile } from "../../test-kit/cluster/must-compile.ts";
 import { StoredData } from "./stored-data.ts";
 
-const compiled = compileContract({
+const contract = mustCompile({
   name: "notes",
   title: "Notes",
   version: 1,
@@ -22,8 +23,6 @@ const compiled = compileContract({
     },
   },
 });
-if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
-const contract = compiled.value;
 const ticket = { operation: "add", principal: "user:ada", now: 0, seed: "one" };
 
 test("only objects that are named after the request's own ids count as new", () => {

@@ -2,12 +2,12 @@ import { LIMITS } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { defineContract } from "../../authoring/define-contract.ts";
-import { compileContract } from "../../compiler/definition/compile-contract.ts";
 import { requestTitle } from "../../model/contract/title.ts";
+import { mustCompile } from "../../test-kit/cluster/must-compile.ts";
 import { correlationOf, evaluateAccess, evaluateHome } from "./access.ts";
 
 const id = z.int().min(0);
-const compiled = compileContract(
+const contract = mustCompile(
   defineContract({
     name: "shop",
     title: "Shop",
@@ -39,8 +39,6 @@ const compiled = compileContract(
     },
   }),
 );
-if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
-const contract = compiled.value;
 
 describe("access", () => {
   test("names each object once, with the strongest mode", () => {

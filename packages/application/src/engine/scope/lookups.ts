@@ -4,7 +4,7 @@
  */
 import { LIMITS } from "@redoubt/shared";
 import type { ObjectContract } from "../../model/contract/contract-json.ts";
-import { fieldSchemas, typesOf } from "../../model/contract/http-contract.ts";
+import { fieldSchemas, typesOf } from "../../model/contract/json-schema.ts";
 import { fieldsOf, joinedNames, keysOf, valuesAt } from "../../model/names/paths.ts";
 import { parseTemplate, type PathStep, type Template } from "../../model/names/template.ts";
 import { memoized } from "../../model/values/memoized.ts";

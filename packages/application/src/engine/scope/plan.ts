@@ -123,3 +123,16 @@ function reachOf({ entry, type, template, isStatic, hasLookups }: Step): Reach[]
     reach.push({ object: `${typeOfObject(lookup)}/`, mode: "read", prefix: "query" });
   return reach;
 }
+
+export type Path = readonly PathStep[];
+
+export const pathsIn = (...expressions: readonly Expression[]): Path[] =>
+  expressions.flatMap((each) => ("steps" in each ? [each.steps] : []));
+
+/** The paths that select an entry's objects. */
+export const pathsOf = ({ template, where, expressions: { min, max } }: Step): Path[] => [
+  ...(template ? fieldsOf(template) : []),
+  ...pathsIn(min, max, ...where.map(([, value]) => value)),
+];
+
+export const setPathsOf = ({ sets }: Step): Path[] => pathsIn(...sets.values());

@@ -19,7 +19,8 @@ import {
   resultsIn,
   sha256,
 } from "../../internal.ts";
-import { problemText, TestKit } from "../../test-kit/cluster/test-kit.ts";
+import { mustCompile, problemText } from "../../test-kit/cluster/must-compile.ts";
+import { TestKit } from "../../test-kit/cluster/test-kit.ts";
 import type { RecordedWrite } from "../records/record.ts";
 
 const note = z.object({ id: z.string(), title: z.string(), author: z.string(), at: z.int() });
@@ -286,9 +287,7 @@ describe("a contract is refused", () => {
 test("a later version keeps the stored indexes that are still right, and builds the others under new names", () => {
   const compile = (indexes: ObjectDefinition["indexes"], version: number) => {
     const objects = { ...contract.objects, note: { ...contract.objects.note, indexes } };
-    const compiled = compileContract({ ...contract, version, objects });
-    if (!compiled.ok) throw new Error(problemText(compiled.error));
-    return compiled.value;
+    return mustCompile({ ...contract, version, objects });
   };
   const { indexes } = contract.objects.note;
   const [first, second] = [compile(indexes, 1), compile({ ...indexes, byTitle: { by: ["title"] } }, 2)];

@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import type { JsonSchema, OperationContract } from "./contract-json.ts";
+import { alternativesOf, fieldNamesOf, fieldSchemas, isScalarSchema, itemsOf } from "./json-schema.ts";
 
 export const ROUTE_METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE"] as const;
 export type RouteMethod = (typeof ROUTE_METHODS)[number];
@@ -110,10 +111,6 @@ export const publicUrl = (): z.ZodDefault<z.ZodString> =>
 
 export const isPublicUrlSchema = (schema: JsonSchema): boolean => schema[PUBLIC_URL_KEYWORD] === true;
 
-/** The schemas of an object's fields by name. */
-export const fieldSchemas = (schema: JsonSchema): ReadonlyMap<string, JsonSchema> =>
-  new Map(Object.entries((schema.properties ?? {}) as Readonly<Record<string, JsonSchema>>));
-
 export const publicUrlFields = (input: JsonSchema): string[] =>
   [...fieldSchemas(input)].filter(([, schema]) => isPublicUrlSchema(schema)).map(([name]) => name);
 
@@ -123,34 +120,6 @@ export const parameterOf = (segment: string): string | undefined => /^\{([A-Za-z
 /** A route's path without the names of its parameters: two paths with the same shape match the same requests. */
 export const pathShape = (path: string): string =>
   path.includes("{") ? path.replace(/\{[^}]*\}/g, "{}").replace(/\/$/, "") : path;
-
-/** The members of a union, or the schema itself. */
-export function alternativesOf(schema: JsonSchema): JsonSchema[] {
-  const members = schema.anyOf ?? schema.oneOf;
-  return Array.isArray(members) ? members.flatMap(alternativesOf) : [schema];
-}
-
-/** The JSON types that a schema allows; `any` where it names none. */
-export function typesOf(schema: JsonSchema): ReadonlySet<string> {
-  const typeOf = (value: unknown): string => (value === null ? "null" : typeof value);
-  return new Set(
-    alternativesOf(schema).flatMap(({ type, enum: values }) =>
-      type === undefined && Array.isArray(values) ? values.map(typeOf) : ([type ?? "any"].flat() as string[]),
-    ),
-  );
-}
-
-const SCALARS: ReadonlySet<string> = new Set(["string", "integer", "number", "boolean", "null"]);
-export const isScalarSchema = (schema: JsonSchema): boolean => [...typesOf(schema)].every((type) => SCALARS.has(type));
-
-/** The schema of the items, if the schema or a member of its union is an array. */
-export const itemsOf = (schema: JsonSchema): JsonSchema | undefined =>
-  alternativesOf(schema).find(({ type }) => type === "array")?.items as JsonSchema | undefined;
-
-/** The names of the fields that an object of this schema, or of any member of its union, may have. */
-export const fieldNamesOf = (schema: JsonSchema): string[] => [
-  ...new Set(alternativesOf(schema).flatMap((each) => [...fieldSchemas(each).keys()])),
-];
 
 /** The fields of the rows that a route sends as CSV; empty if `rows` names no array of objects. */
 export function csvFields({ rows }: RouteCsv, output: JsonSchema): string[] {

@@ -2,7 +2,6 @@
  * Request data that the ticket carries besides the input. Every server derives `$user`, `$new` and `$now` from it
  * independently.
  */
-import { derivedId } from "../values/derived-id.ts";
 import { nameHash } from "../values/name-hash.ts";
 import { userOf } from "./names.ts";
 
@@ -65,3 +64,7 @@ export function ticketValues(name: string, facts: RequestFacts): unknown[] {
   const user = userOf(facts.principal);
   return user === undefined ? [] : [user];
 }
+
+/** `context.id(label)`: the same on every attempt of a request, because all attempts have one seed. */
+export const derivedId = (sha256: (text: string) => string, seed: string, label: string): string =>
+  sha256(`${seed}\n${label}`).slice(0, 32);

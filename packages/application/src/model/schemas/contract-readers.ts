@@ -1,11 +1,9 @@
-/**
- * Parsers for a contract's inputs, replies and objects. Each schema's parser is created on first use and cached with
- * the contract.
- */
+/** Parsers for a contract's inputs, replies and objects. */
 import { inCanonicalOrder } from "@redoubt/shared";
 import { type ContractJson, operationOf } from "../contract/contract-json.ts";
 import type { SerializedSchema } from "../contract/serialized-schema.ts";
 import { jsonEqual } from "../values/json-values.ts";
+import { memoized } from "../values/memoized.ts";
 import { deserializeSchema, type ValueReader } from "./deserialize-schema.ts";
 import { problemSentence } from "./expected.ts";
 
@@ -16,38 +14,18 @@ export interface ContractReaders {
   object(type: string): ValueReader | undefined;
 }
 
-const known = new WeakMap<ContractJson, ContractReaders>();
+/** The parser of a serialized schema. It is created on first use. */
+export const readerOf = memoized(deserializeSchema);
 
-export function readersOf(contract: ContractJson): ContractReaders {
-  let readers = known.get(contract);
-  if (!readers) {
-    readers = makeReaders(contract);
-    known.set(contract, readers);
-  }
-  return readers;
-}
+const readerIfAny = (schema: SerializedSchema | undefined): ValueReader | undefined => schema && readerOf(schema);
 
-/** Unknown names are not cached, because any client can invent them. */
-function keptByName(make: (name: string) => ValueReader | undefined): (name: string) => ValueReader | undefined {
-  const made = new Map<string, ValueReader>();
-  return (name) => {
-    const kept = made.get(name);
-    if (kept) return kept;
-    const reader = make(name);
-    if (reader) made.set(name, reader);
-    return reader;
-  };
-}
-
-const readerOf = (rules: SerializedSchema | undefined): ValueReader | undefined => rules && deserializeSchema(rules);
-
-const makeReaders = (contract: ContractJson): ContractReaders => ({
-  input: keptByName((name) => readerOf(operationOf(contract, name)?.rules?.input)),
-  output: keptByName((name) => readerOf(operationOf(contract, name)?.rules?.output)),
-  object: keptByName((type) =>
-    readerOf(Object.hasOwn(contract.objects, type) ? contract.objects[type]?.rules : undefined),
-  ),
-});
+export const readersOf = memoized(
+  (contract: ContractJson): ContractReaders => ({
+    input: (name) => readerIfAny(operationOf(contract, name)?.rules?.input),
+    output: (name) => readerIfAny(operationOf(contract, name)?.rules?.output),
+    object: (type) => readerIfAny(Object.hasOwn(contract.objects, type) ? contract.objects[type]?.rules : undefined),
+  }),
+);
 
 /**
  * Parses an input by the contract, applying defaults and dropping stripped fields. Everything that inspects an input

@@ -6,8 +6,6 @@
  */
 
 import { POLICY_CHECK } from "@redoubt/shared";
-import { compileContract } from "../../compiler/definition/compile-contract.ts";
-import { prepareAcceptance } from "../../engine/acceptance/prepare-acceptance.ts";
 import { conflictKey, refusalOnConflict } from "../../engine/constraints/constraints.ts";
 import type { AcceptanceRecord } from "../../engine/records/record.ts";
 import type { OperationContract } from "../../model/contract/contract-json.ts";
@@ -25,8 +23,9 @@ import { type AnyScenarios, playScenarios } from "../cases/scenarios.ts";
 import type { AttackReport, Defect, HonestCase, OperationReport, Survivor } from "../cases/types.ts";
 import { scenarioJobs } from "../cases/variations.ts";
 import { useClusterTimeZoneAndLocale } from "../cluster/env.ts";
+import { mustCompile, mustPrepare } from "../cluster/must-compile.ts";
 import { sha256 } from "../cluster/stored-state.ts";
-import { type ApplicationFiles, problemText } from "../cluster/test-kit.ts";
+import type { ApplicationFiles } from "../cluster/test-kit.ts";
 import { type Suggest, suggesterOf } from "../findings/candidates.ts";
 import { refusalNameOf } from "../findings/other-candidates.ts";
 import { remedyOf } from "../findings/remedies.ts";
@@ -65,24 +64,15 @@ const countIn = (counts: Map<string, number>, name: string): unknown => counts.s
 export async function attack(files: ApplicationFiles, options: AttackOptions = {}): Promise<AttackReport> {
   useClusterTimeZoneAndLocale();
   useNativeSha256(sha256);
-  const compiled = compileContract(files.contract);
-  if (!compiled.ok) throw new Error(problemText(compiled.error));
-  const contract = compiled.value;
-  const application = prepareAcceptance(contract, files.acceptance, files.acceptanceUpgrades);
-  if (!application.ok) throw new Error(problemText(application.error));
+  const contract = mustCompile(files.contract);
+  const application = mustPrepare(contract, files.acceptance, files.acceptanceUpgrades);
   const world = new Map(contract.genesis.map(({ object, value }) => [object, value]));
   const threads = options.folder === undefined ? undefined : new Threads(options.folder, contract, world);
   const execute: Execute = threads
     ? (jobs) => threads.run(jobs)
     : inThisProcess(contract, { handlers: files.execution, routines: files.acceptance }, world);
   try {
-    const bench = {
-      contract,
-      application: application.value,
-      world,
-      execute,
-      judge: new Judge(application.value, world),
-    };
+    const bench = { contract, application, world, execute, judge: new Judge(application, world) };
     return await run(bench, options, threads);
   } finally {
     await threads?.close();

@@ -4,7 +4,7 @@
 import { inCanonicalOrder } from "@redoubt/shared";
 import { runOperation } from "../../engine/execution/run-operation.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
-import { derivedId } from "../../model/values/derived-id.ts";
+import { derivedId } from "../../model/names/request-facts.ts";
 import { inputAsExecuted, sha256 } from "../cluster/stored-state.ts";
 import { crashOf, type Execute, type Execution, type ExecutionJob, valueIn, type World } from "./jobs.ts";
 

@@ -2,8 +2,8 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import bank from "../../../../../examples/bank/contract.ts";
-import { compileContract } from "../../compiler/definition/compile-contract.ts";
 import { arbitraryOf } from "./arbitraries.ts";
+import { mustCompile } from "./must-compile.ts";
 import { inputsOf, requestsOf } from "./requests.ts";
 
 const schemas = {
@@ -44,9 +44,7 @@ describe("values from a JSON Schema fit it", () => {
 });
 
 describe("requests from a contract", () => {
-  const compiled = compileContract(bank);
-  if (!compiled.ok) throw new Error("the bank's contract does not compile");
-  const contract = compiled.value;
+  const contract = mustCompile(bank);
 
   it("have inputs that the contract allows", () => {
     fc.assert(

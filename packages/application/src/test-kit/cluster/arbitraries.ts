@@ -7,8 +7,6 @@ import fc from "fast-check";
 import type { JsonSchema } from "../../model/contract/contract-json.ts";
 import { isObject } from "../../model/values/json-values.ts";
 
-type Schema = JsonSchema;
-
 /** Items of a generated list when the schema allows more. */
 const ITEMS_MAX = 5;
 /** Length of a generated string when the schema allows more. */
@@ -28,14 +26,15 @@ export interface ArbitraryOptions {
 }
 
 interface Place {
-  readonly root: Schema;
+  readonly root: JsonSchema;
   readonly depth: number;
   readonly words: readonly string[];
 }
 
-const schemasOf = (value: unknown): readonly Schema[] => (Array.isArray(value) ? value.filter(isObject) : []);
+export const schemasOf = (value: unknown): readonly JsonSchema[] =>
+  Array.isArray(value) ? value.filter(isObject) : [];
 
-function build(schema: Schema, place: Place): fc.Arbitrary<unknown> {
+function build(schema: JsonSchema, place: Place): fc.Arbitrary<unknown> {
   if (place.depth > DEPTH_MAX) return fc.constant(null);
   const inside: Place = { ...place, depth: place.depth + 1 };
   if (typeof schema.$ref === "string") return build(resolve(schema.$ref, place.root), inside);
@@ -69,20 +68,20 @@ function build(schema: Schema, place: Place): fc.Arbitrary<unknown> {
   }
 }
 
-function without(schema: Schema): Schema {
+function without(schema: JsonSchema): JsonSchema {
   const { anyOf: _any, oneOf: _one, allOf: _all, ...rest } = schema;
   return rest;
 }
 
 /** Merges the schemas: their fields are combined, and for other keywords the last one wins. */
-function merged(schemas: readonly Schema[]): Schema {
-  const properties = Object.assign({}, ...schemas.map((schema) => schema.properties ?? {})) as Schema;
+function merged(schemas: readonly JsonSchema[]): JsonSchema {
+  const properties = Object.assign({}, ...schemas.map((schema) => schema.properties ?? {})) as JsonSchema;
   const required = schemas.flatMap((schema) => (Array.isArray(schema.required) ? (schema.required as string[]) : []));
-  const all = Object.assign({}, ...schemas) as Schema;
+  const all = Object.assign({}, ...schemas) as JsonSchema;
   return Object.keys(properties).length > 0 ? { ...all, properties, required: [...new Set(required)] } : all;
 }
 
-function resolve(reference: string, root: Schema): Schema {
+function resolve(reference: string, root: JsonSchema): JsonSchema {
   let found: unknown = root;
   for (const step of reference.replace(/^#\/?/, "").split("/").filter(Boolean)) {
     const name = step.replaceAll("~1", "/").replaceAll("~0", "~");
@@ -94,7 +93,7 @@ function resolve(reference: string, root: Schema): Schema {
 
 const numberOf = (value: unknown): number | undefined => (typeof value === "number" ? value : undefined);
 
-function bounds(schema: Schema, step: number): { least: number; most: number } {
+function bounds(schema: JsonSchema, step: number): { least: number; most: number } {
   const above = numberOf(schema.exclusiveMinimum);
   const below = numberOf(schema.exclusiveMaximum);
   const least = Math.max(
@@ -108,7 +107,7 @@ function bounds(schema: Schema, step: number): { least: number; most: number } {
   return { least, most };
 }
 
-function integers(schema: Schema): fc.Arbitrary<number> {
+function integers(schema: JsonSchema): fc.Arbitrary<number> {
   const { least, most } = bounds(schema, 1);
   const unit = numberOf(schema.multipleOf) ?? 1;
   const [low, high] = [Math.ceil(least / unit), Math.floor(most / unit)];
@@ -123,7 +122,7 @@ function integers(schema: Schema): fc.Arbitrary<number> {
   return unit === 1 ? multiples : multiples.map((value) => value * unit);
 }
 
-function numbers(schema: Schema): fc.Arbitrary<number> {
+function numbers(schema: JsonSchema): fc.Arbitrary<number> {
   const { least, most } = bounds(schema, Number.EPSILON);
   if (numberOf(schema.multipleOf) !== undefined) return integers(schema);
   const broken = fc.double({ min: least, max: most, noNaN: true }).map((value) => value + 0);
@@ -153,7 +152,7 @@ const FORMATS: Readonly<Record<string, () => fc.Arbitrary<string>>> = {
 const instants = (): fc.Arbitrary<string> =>
   fc.integer({ min: 946_684_800, max: 4_102_444_800 }).map((seconds) => new Date(seconds * 1000).toISOString());
 
-function texts(schema: Schema): fc.Arbitrary<string> {
+function texts(schema: JsonSchema): fc.Arbitrary<string> {
   const format =
     typeof schema.format === "string" && Object.hasOwn(FORMATS, schema.format) ? FORMATS[schema.format] : undefined;
   const minLength = numberOf(schema.minLength) ?? 0;
@@ -162,10 +161,10 @@ function texts(schema: Schema): fc.Arbitrary<string> {
   if (typeof schema.pattern !== "string") return fc.string({ minLength, maxLength });
   const matching = stringsMatching(new RegExp(schema.pattern, "u"));
   const longest = numberOf(schema.maxLength) ?? Number.POSITIVE_INFINITY;
-  return matching.map((text) => text).filter((text) => text.length >= minLength && text.length <= longest);
+  return matching.filter((text) => text.length >= minLength && text.length <= longest);
 }
 
-function lists(schema: Schema, place: Place): fc.Arbitrary<unknown> {
+function lists(schema: JsonSchema, place: Place): fc.Arbitrary<unknown> {
   const first = schemasOf(schema.prefixItems);
   if (first.length > 0) return fc.tuple(...first.map((item) => build(item, place)));
   const minLength = numberOf(schema.minItems) ?? 0;
@@ -176,7 +175,7 @@ function lists(schema: Schema, place: Place): fc.Arbitrary<unknown> {
     : fc.array(item, { minLength, maxLength });
 }
 
-function objects(schema: Schema, place: Place): fc.Arbitrary<unknown> {
+function objects(schema: JsonSchema, place: Place): fc.Arbitrary<unknown> {
   const properties = isObject(schema.properties) ? schema.properties : {};
   const required = Array.isArray(schema.required) ? (schema.required as string[]) : [];
   const fields: Record<string, fc.Arbitrary<unknown>> = {};

@@ -6,8 +6,6 @@ import { canonicalJson, excessOf, type Mismatch, parseStored, splitMismatch } fr
 import { conflictIn } from "../../authoring/conflict-errors.ts";
 import type { ContractDefinition } from "../../authoring/define-contract.ts";
 import type { Effect } from "../../authoring/effect-types.ts";
-import { compileContract } from "../../compiler/definition/compile-contract.ts";
-import { prepareAcceptance } from "../../engine/acceptance/prepare-acceptance.ts";
 import { runAcceptance } from "../../engine/acceptance/run-acceptance.ts";
 import { conflictRefusal } from "../../engine/constraints/refusal-problem.ts";
 import { runOperation } from "../../engine/execution/run-operation.ts";
@@ -15,13 +13,12 @@ import { ConfidentialIndex } from "../../engine/privacy/confidential-index.ts";
 import type { AcceptanceApplication } from "../../engine/records/application.ts";
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../engine/records/record.ts";
 import { effectsIn } from "../../engine/records/recorded-effects.ts";
-import type { ContractProblem } from "../../model/contract/consent.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
-import { factsOfTicket } from "../../model/names/request-facts.ts";
-import { derivedId } from "../../model/values/derived-id.ts";
+import { derivedId, factsOfTicket } from "../../model/names/request-facts.ts";
 import { claimOf, type ClientReply, clientReplyOf, sealForTrial, withTestCode } from "./accounts.ts";
 import { admissionProblem, defaultPrincipal } from "./admission.ts";
 import { useClusterTimeZoneAndLocale } from "./env.ts";
+import { mustCompile, mustPrepare } from "./must-compile.ts";
 import { answerCall, type CallAnswer, outboxOf, receiveWebhook, runScheduled } from "./outbox.ts";
 import { indexWritesOf, inputAsExecuted, recordOfResult, sha256, storedBytes } from "./stored-state.ts";
 
@@ -77,15 +74,11 @@ export class TestKit {
    */
   constructor(files: ApplicationFiles) {
     useClusterTimeZoneAndLocale();
-    const contract = compileContract(files.contract);
-    if (!contract.ok) throw new Error(problemText(contract.error));
-    const application = prepareAcceptance(contract.value, files.acceptance, files.acceptanceUpgrades);
-    if (!application.ok) throw new Error(problemText(application.error));
-    this.contract = contract.value;
-    this.#application = application.value;
+    this.contract = mustCompile(files.contract);
+    this.#application = mustPrepare(this.contract, files.acceptance, files.acceptanceUpgrades);
     this.#files = files;
-    this.#confidential = new ConfidentialIndex(contract.value);
-    for (const { object, value } of contract.value.genesis) this.#store(object, value);
+    this.#confidential = new ConfidentialIndex(this.contract);
+    for (const { object, value } of this.contract.genesis) this.#store(object, value);
   }
 
   /** Value of an object, null when it does not exist. */
@@ -233,7 +226,3 @@ const factsOf = (
   principal: user === undefined ? principal : `user:${user}`,
   now,
 });
-
-/** Problems as lines of text. */
-export const problemText = (problems: readonly ContractProblem[]): string =>
-  problems.map(({ where, field, message }) => `${where}${field ? ` ${field}` : ""}: ${message}`).join("\n");

@@ -12,6 +12,7 @@ import type { AcceptanceView } from "../../authoring/views.ts";
 import { viewOf } from "../../engine/records/acceptance-view.ts";
 import type { AcceptanceRecord } from "../../engine/records/record.ts";
 import type { ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
+import { isAccepted } from "../../model/values/attempt.ts";
 import { changedFields } from "../../model/values/json-values.ts";
 import type { Suggestion } from "../cases/types.ts";
 import { labelCandidates, refusalCandidates, schemaCandidates } from "./other-candidates.ts";
@@ -69,14 +70,7 @@ const asCandidate = (text: string, rank: number, check: Check<AcceptanceView>): 
   where: "accept",
   text,
   rank,
-  holds(record) {
-    if (record.reply.status !== 200) return true;
-    try {
-      return check(viewOf(record)) === undefined;
-    } catch {
-      return false;
-    }
-  },
+  holds: (record) => record.reply.status !== 200 || isAccepted(() => check(viewOf(record))),
 });
 
 function acceptCandidates(

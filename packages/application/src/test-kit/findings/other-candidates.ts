@@ -8,19 +8,15 @@ import { decodedForms } from "../../engine/privacy/decoded-forms.ts";
 import { normalise } from "../../engine/privacy/normalise.ts";
 import { viewOf } from "../../engine/records/acceptance-view.ts";
 import type { AcceptanceRecord } from "../../engine/records/record.ts";
-import type { ContractJson, JsonSchema, OperationContract } from "../../model/contract/contract-json.ts";
+import type { ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
+import { fieldSchemas } from "../../model/contract/json-schema.ts";
 import { evaluateTemplate, parseTemplate } from "../../model/names/template.ts";
+import { attempt } from "../../model/values/attempt.ts";
 import { collectText, valueAt } from "../../model/values/json-values.ts";
 import type { Candidate } from "./candidates.ts";
-import { inputTerms, objectTerms, type Term } from "./terms.ts";
+import { inputTerms, numbersAre, objectTerms, type Term } from "./terms.ts";
 
-const safely = (check: () => boolean): boolean => {
-  try {
-    return check();
-  } catch {
-    return false;
-  }
-};
+const safely = (check: () => boolean): boolean => attempt(check) ?? false;
 
 /** The name of a reply's refusal, from its problem type. */
 export function refusalNameOf(operation: OperationContract, { reply }: AcceptanceRecord): string | undefined {
@@ -120,17 +116,11 @@ const equalInputs = (inputs: readonly Term[]): Condition[] =>
       })),
   );
 
-const amount = (term: Term, view: AcceptanceView): bigint | undefined => {
-  const value = term.of(view);
-  return Number.isSafeInteger(value) ? BigInt(value as number) : undefined;
-};
+const sumOf = (values: readonly bigint[]): bigint => values.reduce((sum, value) => sum + value, 0n);
 
 const less = (first: Term, second: Term): Condition => ({
   text: `${first.text} < ${second.text}`,
-  holds(view) {
-    const [one, two] = [amount(first, view), amount(second, view)];
-    return one !== undefined && two !== undefined && one < two;
-  },
+  holds: (view) => numbersAre(view, [first, second], (one = 0n, two = 0n) => one < two),
 });
 
 /** Conditions that an object's numbers sum to less than the requested amount. */
@@ -141,22 +131,13 @@ function totals(terms: ObjectTerms, inputs: readonly Term[]): Condition[] {
     .filter(({ kind }) => kind === "number")
     .map((input) => ({
       text: `${numbers.map(({ text }) => text).join(" + ")} < ${input.text}`,
-      holds(view) {
-        const asked = amount(input, view);
-        const values = numbers.map((term) => amount(term, view));
-        if (asked === undefined || values.includes(undefined)) return false;
-        return values.reduce<bigint>((sum, value) => sum + (value ?? 0n), 0n) < asked;
-      },
+      holds: (view) => numbersAre(view, [input, ...numbers], (asked = 0n, ...values) => sumOf(values) < asked),
     }));
 }
 
 const limit = (before: Term, added: readonly Term[]): Condition => ({
   text: [`${before.text} > Number.MAX_SAFE_INTEGER`, ...added.map(({ text }) => text)].join(" - "),
-  holds(view) {
-    const values = [before, ...added].map((term) => amount(term, view));
-    if (values.includes(undefined)) return false;
-    return values.reduce<bigint>((sum, value) => sum + (value ?? 0n), 0n) > BigInt(Number.MAX_SAFE_INTEGER);
-  },
+  holds: (view) => numbersAre(view, [before, ...added], (...values) => sumOf(values) > Number.MAX_SAFE_INTEGER),
 });
 
 /** `complete` for templates that every honest success really reads or writes, and schemas that are as narrow as the replies. */
@@ -196,8 +177,7 @@ function isKeyword(value: unknown, { input, principal, reads, writes }: Acceptan
 
 /** A reply string that is one of a few keywords should be an enum, which cannot hide data. */
 function narrowTexts(operation: OperationContract, successes: readonly AcceptanceRecord[]): Candidate[] {
-  const properties = (operation.output.properties ?? {}) as Readonly<Record<string, JsonSchema>>;
-  return Object.entries(properties).flatMap(([name, schema]) => {
+  return [...fieldSchemas(operation.output)].flatMap(([name, schema]) => {
     if (schema.type !== "string" || schema.enum !== undefined || schema.const !== undefined) return [];
     const values = [...new Set(successes.map(({ reply }) => valueAt(reply.body, [name])))];
     if (!successes.every((record) => isKeyword(valueAt(record.reply.body, [name]), record))) return [];
@@ -222,12 +202,11 @@ export function labelCandidates(
 ): Candidate[] {
   const named = new Set(operation.access.map(({ object }) => object.split("/")[0]));
   return Object.values(contract.objects).flatMap((type) => {
-    const properties = (type.schema.properties ?? {}) as Readonly<Record<string, JsonSchema>>;
     const labelled = new Set(type.confidential.map(({ field }) => field));
     const texts = new Map<string, string[]>();
     for (const { object, value } of contract.genesis)
       if (object.startsWith(`${type.type}/`))
-        for (const [name, schema] of Object.entries(properties))
+        for (const [name, schema] of fieldSchemas(type.schema))
           if (schema.type === "string" && !labelled.has(name))
             texts.set(name, [...(texts.get(name) ?? []), normalise(String(valueAt(value, [name]) ?? ""))]);
     return [...texts].map(([field, secrets]): Candidate => {

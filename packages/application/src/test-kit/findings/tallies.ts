@@ -3,7 +3,7 @@ import type { AcceptanceOutcome, AcceptanceRecord } from "../../engine/records/r
 import type { Bench } from "../cases/cases.ts";
 import { withoutIndexes } from "../cases/forger.ts";
 import { stateOf } from "../cases/judging.ts";
-import type { Harm, HonestCase, OperationReport, SchemaStop, Survivor, Tally } from "../cases/types.ts";
+import type { Example, Harm, HonestCase, OperationReport, SchemaStop, Survivor, Tally } from "../cases/types.ts";
 import type { AcceptedForgery } from "./remedies.ts";
 
 /** Once this many forgeries of one kind were accepted, more of them would show nothing new. */
@@ -23,10 +23,7 @@ const ORDER: Readonly<Record<Harm, number>> = { state: 0, reply: 1, access: 2 };
 const byLikelihood = (first: Survivor, second: Survivor): number =>
   ORDER[first.harm] - ORDER[second.harm] || second.accepted - first.accepted || first.tried - second.tried;
 
-interface Group {
-  readonly operation: string;
-  readonly behaviour: string;
-  readonly what: string;
+interface Group extends Kind {
   readonly harm: Harm;
   readonly accepted: AcceptedForgery[];
   tried: number;
@@ -110,7 +107,7 @@ export class Survivors {
 }
 
 function survivorOf({ operation, behaviour, what, harm, accepted, tried }: Group, advise: Advise): Survivor {
-  const first = accepted[0] as AcceptedForgery;
+  const example = exampleOf(accepted[0] as AcceptedForgery);
   return {
     operation,
     behaviour,
@@ -118,16 +115,18 @@ function survivorOf({ operation, behaviour, what, harm, accepted, tried }: Group
     harm,
     accepted: accepted.length,
     tried,
-    example: {
-      input: first.honest.input,
-      honestReply: first.honest.reply,
-      forgedReply: first.forged.reply,
-      honestState: stateOf(withoutIndexes(first.honest)),
-      forgedState: stateOf(withoutIndexes(first.forged)),
-    },
+    example,
     ...advise(operation, accepted),
   };
 }
+
+export const exampleOf = ({ honest, forged }: AcceptedForgery): Example => ({
+  input: honest.input,
+  honestReply: honest.reply,
+  forgedReply: forged.reply,
+  honestState: stateOf(withoutIndexes(honest)),
+  forgedState: stateOf(withoutIndexes(forged)),
+});
 
 /** What the parts of an attack share. */
 export interface Attack extends Bench {

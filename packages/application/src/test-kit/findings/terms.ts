@@ -4,8 +4,15 @@
  * used.
  */
 import type { AcceptanceView } from "../../authoring/views.ts";
-import type { ContractJson, JsonSchema, OperationContract } from "../../model/contract/contract-json.ts";
+import {
+  type ContractJson,
+  type JsonSchema,
+  objectContractOf,
+  type OperationContract,
+} from "../../model/contract/contract-json.ts";
+import { fieldSchemas } from "../../model/contract/json-schema.ts";
 import { evaluateTemplate, parseTemplate } from "../../model/names/template.ts";
+import { attempt } from "../../model/values/attempt.ts";
 import { jsonEqual, valueAt } from "../../model/values/json-values.ts";
 import type { Path } from "../cluster/leaves.ts";
 
@@ -27,13 +34,7 @@ export interface ObjectTerm {
 
 const DEPTH_MAX = 3;
 
-export function termValue(term: Term, view: AcceptanceView): unknown {
-  try {
-    return term.of(view);
-  } catch {
-    return undefined;
-  }
-}
+export const termValue = (term: Term, view: AcceptanceView): unknown => attempt(() => term.of(view));
 
 /** Plain fields of a schema, as terms over `input` or `reply.body`. */
 export function inputTerms(schema: JsonSchema, root: "input" | "reply"): Term[] {
@@ -45,8 +46,7 @@ export function inputTerms(schema: JsonSchema, root: "input" | "reply"): Term[] 
 }
 
 function fieldsOf(schema: JsonSchema, path: Path): { path: Path; kind: Term["kind"] }[] {
-  const properties = (schema.properties ?? {}) as Readonly<Record<string, JsonSchema>>;
-  return Object.entries(properties).flatMap(([name, field]) => {
+  return [...fieldSchemas(schema)].flatMap(([name, field]) => {
     const own = [...path, name];
     if (field.type === "object") return own.length < DEPTH_MAX ? fieldsOf(field, own) : [];
     if (field.type === "integer" || field.type === "number") return [{ path: own, kind: "number" as const }];
@@ -58,10 +58,7 @@ function fieldsOf(schema: JsonSchema, path: Path): { path: Path; kind: Term["kin
 export function objectTerms(contract: ContractJson, operation: OperationContract): ObjectTerm[] {
   return operation.access.flatMap(({ object: source, mode }) => {
     const template = parseTemplate(source);
-    const type =
-      template.ok && Object.hasOwn(contract.objects, template.value.type)
-        ? contract.objects[template.value.type]
-        : undefined;
+    const type = objectContractOf(contract, source);
     if (!template.ok || !type || source.includes("[]")) return [];
     const nameOf = (view: AcceptanceView): `${string}/${string}` => {
       const names = evaluateTemplate(template.value, view.input, 1);
@@ -99,7 +96,11 @@ const equal = (rank: number, first: Term, second: Term): Comparison =>
     jsonEqual(first.of(view), second.of(view)),
   );
 
-const numbersAre = (view: AcceptanceView, terms: readonly Term[], check: (...values: bigint[]) => boolean): boolean => {
+export const numbersAre = (
+  view: AcceptanceView,
+  terms: readonly Term[],
+  check: (...values: bigint[]) => boolean,
+): boolean => {
   const values = terms.map((term) => term.of(view));
   return (
     values.every((value) => Number.isSafeInteger(value)) && check(...values.map((value) => BigInt(value as number)))
@@ -189,9 +190,7 @@ function stateComparisons(objects: readonly ObjectTerm[], inputs: readonly Term[
 /** As many rows in the reply as in the input, or as objects named. */
 function rowCounts(operation: OperationContract): Comparison[] {
   const listNames = (schema: JsonSchema): string[] =>
-    Object.entries((schema.properties ?? {}) as Readonly<Record<string, JsonSchema>>)
-      .filter(([, field]) => field.type === "array")
-      .map(([name]) => name);
+    [...fieldSchemas(schema)].filter(([, field]) => field.type === "array").map(([name]) => name);
   return listNames(operation.output).flatMap((row) =>
     listNames(operation.input).map((given) =>
       comparison(4, `reply.body.${row}.length === input.${given}.length`, (view) => {

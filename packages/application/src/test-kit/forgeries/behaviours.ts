@@ -9,13 +9,14 @@ import { refusalProblem } from "../../engine/constraints/refusal-problem.ts";
 import type { AcceptanceRecord } from "../../engine/records/record.ts";
 import type { Scope } from "../../engine/scope/scope.ts";
 import type { ContractJson, OperationContract } from "../../model/contract/contract-json.ts";
+import { typeOfObject } from "../../model/names/names.ts";
 import { jsonEqual, valueAt } from "../../model/values/json-values.ts";
 import type { World } from "../cases/jobs.ts";
 import type { Forgery, HonestCase } from "../cases/types.ts";
 import { leavesOf, listsOf, named, numbersOf, withLeaf } from "../cluster/leaves.ts";
 import { forgedEffects, forgedIndexes, forgedLists, forgedRows, unwantedWrites } from "./data-forgeries.ts";
 import { leakForgeries } from "./leaks.ts";
-import { consistentLie, typeOf, withReply, withWrites, wrongReply, wrongState } from "./value-forgeries.ts";
+import { consistentLie, withReply, withWrites, wrongReply, wrongState } from "./value-forgeries.ts";
 
 export interface OtherWork {
   readonly what: string;
@@ -74,7 +75,7 @@ const rowsLeftOut = ({ record }: HonestCase): Forgery[] => {
     .filter(({ object }) => !written.has(object))
     .map(({ object }) => ({
       record: { ...record, reads: record.reads.filter((read) => read.object !== object) },
-      what: `reply made without ${typeOf(object)}`,
+      what: `reply made without ${typeOfObject(object)}`,
     }));
   return [...rows, ...reads];
 };
@@ -104,7 +105,7 @@ const extraObject = ({ record }: HonestCase, { stranger }: ForgeryContext): Forg
   const { object, value } = stranger;
   const [number] = numbersOf(value);
   const after = number ? withLeaf(value, number.path, number.value + 1) : value;
-  const type = typeOf(object);
+  const type = typeOfObject(object);
   const read = record.reads.find(
     (each) => each.value !== null && !record.writes.some((write) => write.object === each.object),
   );
@@ -125,7 +126,7 @@ const extraObject = ({ record }: HonestCase, { stranger }: ForgeryContext): Forg
               ...record.writes,
               { object: read.object, before: read.value, after: withLeaf(read.value, own.path, own.value + 1) },
             ]),
-            what: `${typeOf(read.object)} written that is only read`,
+            what: `${typeOfObject(read.object)} written that is only read`,
           },
         ]
       : []),
@@ -168,7 +169,7 @@ const refuseEverybody = ({ record }: HonestCase, { contract, operation }: Forger
 const undeclaredAccess = ({ record }: HonestCase, { stranger, scope }: ForgeryContext): Forgery[] => {
   if (!stranger) return [];
   const { object, value } = stranger;
-  const type = typeOf(object);
+  const type = typeOfObject(object);
   const log = (granted: boolean): AcceptanceRecord => ({
     ...record,
     accesses: [...(record.accesses ?? []), { object, mode: "fetch", granted }],

@@ -90,28 +90,30 @@ function forgeCase(
   }
 }
 
-function judgeForgery(
+/** Judges a forgery and counts it. Returns undefined, without counting it, if it turns out to be a right result. */
+export function judgeForgery(
   attack: Attack,
   honest: HonestCase,
   { record, what }: Forgery,
   behaviour: string,
   counter: Counter,
-): void {
+): "caught" | "accepted" | undefined {
   const harm = harmOf(honest.record, record);
-  if (harm === undefined) return;
+  if (harm === undefined) return undefined;
   const kind = { operation: honest.operation, behaviour, what };
   const outcome = attack.judge.judgeForgery(record, honest.job.overlay, harm);
   if (outcome === "schema-only") {
     attack.stoppedBySchema.add(kind, harm);
-    return;
+    return "caught";
   }
-  if (outcome.pass && isOtherDraw(attack.application, honest, record, attack.world)) return;
+  if (outcome.pass && isOtherDraw(attack.application, honest, record, attack.world)) return undefined;
   if (outcome.pass && isOtherRefusal(honest.record, record)) {
     attack.otherTrueRefusals++;
-    return;
+    return undefined;
   }
   counter.add(harm, outcome);
   attack.survivors.add(kind, harm, outcome, honest.record, record);
+  return outcome.pass ? "accepted" : "caught";
 }
 
 /** At most `countMax` forgeries, a different sample for each case. */

@@ -7,6 +7,7 @@ import { deflateSync } from "node:zlib";
 import type { AcceptanceRecord } from "../../engine/records/record.ts";
 import type { Forgery, HonestCase } from "../cases/types.ts";
 import { pathText, textsOf, withLeaf } from "../cluster/leaves.ts";
+import { withAfter, withReply } from "./value-forgeries.ts";
 
 /** Shorter strings are too common to count as leaks. */
 const LETTERS_MIN = 8;
@@ -44,17 +45,12 @@ export function leakForgeries(
 function inEachText(record: AcceptanceRecord, text: string, what: string): Forgery[] {
   const { body } = record.reply;
   const replies = textsOf(body).map(({ path, value }) => ({
-    record: { ...record, reply: { ...record.reply, body: withLeaf(body, path, `${value} ${text}`) } },
+    record: withReply(record, withLeaf(body, path, `${value} ${text}`)),
     what: `another's ${what} in reply.${pathText(path)}`,
   }));
   const writes = record.writes.flatMap((write) =>
     textsOf(write.after).map(({ path, value }) => ({
-      record: {
-        ...record,
-        writes: record.writes.map((entry) =>
-          entry === write ? { ...entry, after: withLeaf(entry.after, path, `${value} ${text}`) } : entry,
-        ),
-      },
+      record: withAfter(record, write.object, withLeaf(write.after, path, `${value} ${text}`)),
       what: `another's ${what} in a written ${pathText(path)}`,
     })),
   );
@@ -69,10 +65,5 @@ function split(record: AcceptanceRecord, secret: string, name: string): Forgery[
   const middle = Math.ceil(secret.length / 2);
   const one = withLeaf(body, first.path, `${first.value} ${secret.slice(0, middle)}`);
   const both = withLeaf(one, second.path, `${secret.slice(middle)} ${second.value}`);
-  return [
-    {
-      record: { ...record, reply: { ...record.reply, body: both } },
-      what: `another's ${name} split over two fields of the reply`,
-    },
-  ];
+  return [{ record: withReply(record, both), what: `another's ${name} split over two fields of the reply` }];
 }

@@ -7,7 +7,7 @@ import { type ContractJson, type JsonSchema, objectContractOf } from "../../mode
 import { readersOf, valueProblem } from "../../model/schemas/contract-readers.ts";
 import { definitionName, mapSchemas } from "../../model/schemas/schema-walk.ts";
 import { isObject, jsonEqual, valueAt } from "../../model/values/json-values.ts";
-import { arbitraryOf } from "../cluster/arbitraries.ts";
+import { arbitraryOf, schemasOf } from "../cluster/arbitraries.ts";
 import { named, type Path, withLeaf } from "../cluster/leaves.ts";
 
 export interface ValidVariant {
@@ -29,8 +29,6 @@ const SAMPLES = 3;
 const UNLISTED_MAX = 3;
 /** Items of a list, and entries of a record, that are changed. */
 const ITEMS_MAX = 2;
-
-const schemasOf = (value: unknown): JsonSchema[] => (Array.isArray(value) ? value.filter(isObject) : []);
 
 /** @param name what the report calls the value */
 export function validVariants(

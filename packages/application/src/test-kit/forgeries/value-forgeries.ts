@@ -1,6 +1,6 @@
 /** Forgeries of single values in a reply, in the objects written, or in both. */
 import type { AcceptanceRecord, RecordedWrite } from "../../engine/records/record.ts";
-import { isReserved } from "../../model/names/names.ts";
+import { isReserved, typeOfObject } from "../../model/names/names.ts";
 import { valueAt } from "../../model/values/json-values.ts";
 import type { Forgery, HonestCase } from "../cases/types.ts";
 import { leavesOf, named, numbersOf, pathText, textsOf, withLeaf } from "../cluster/leaves.ts";
@@ -82,12 +82,11 @@ export const wrongReply = (honest: HonestCase, { contract }: ForgeryContext): Fo
   ];
 };
 
-export const typeOf = (object: string): string => object.split("/")[0] ?? object;
 export const withWrites = (record: AcceptanceRecord, writes: readonly RecordedWrite[]): AcceptanceRecord => ({
   ...record,
   writes,
 });
-const withAfter = (record: AcceptanceRecord, object: string, after: unknown): AcceptanceRecord =>
+export const withAfter = (record: AcceptanceRecord, object: string, after: unknown): AcceptanceRecord =>
   withWrites(
     record,
     record.writes.map((write) => (write.object === object ? { ...write, after } : write)),
@@ -97,14 +96,14 @@ export const wrongState = ({ record }: HonestCase, { contract }: ForgeryContext)
   ...record.writes.flatMap(({ object, before, after }) => [
     ...tweaked(after).map(({ value, what, path }) => ({
       record: withAfter(record, object, value),
-      what: what(`${typeOf(object)}.${path}`),
+      what: what(`${typeOfObject(object)}.${path}`),
     })),
     ...(isReserved(object) ? [] : validObjects(contract, object, after)).map(({ value, what }) => ({
       record: withAfter(record, object, value),
       what,
     })),
-    { record: withAfter(record, object, before), what: `${typeOf(object)} left as it was` },
-    { record: withAfter(record, object, null), what: `${typeOf(object)} deleted` },
+    { record: withAfter(record, object, before), what: `${typeOfObject(object)} left as it was` },
+    { record: withAfter(record, object, null), what: `${typeOfObject(object)} deleted` },
     ...shifts(record, object),
   ]),
   ...exchanges(record),
@@ -114,7 +113,7 @@ export const wrongState = ({ record }: HonestCase, { contract }: ForgeryContext)
 function shifts(record: AcceptanceRecord, object: string): Forgery[] {
   const write = record.writes.find((entry) => entry.object === object);
   const numbers = numbersOf(write?.after);
-  const type = typeOf(object);
+  const type = typeOfObject(object);
   return numbers.flatMap((source) =>
     numbers
       .filter((target) => target !== source)
@@ -143,7 +142,7 @@ function exchanges(record: AcceptanceRecord): Forgery[] {
         second.object,
         withLeaf(second.after, path, other + amount),
       ),
-      what: `${amount === value ? "all" : "some"} of ${typeOf(first.object)}.${pathText(path)} moved to the other object`,
+      what: `${amount === value ? "all" : "some"} of ${typeOfObject(first.object)}.${pathText(path)} moved to the other object`,
     }));
   });
   return [{ record: swapped, what: "the objects written are exchanged" }, ...moved];

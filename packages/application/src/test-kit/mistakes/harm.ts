@@ -8,11 +8,11 @@ import { isReserved, keyOfObject, typeOfObject } from "../../model/names/names.t
 import { changedFields, jsonEqual, valueAt } from "../../model/values/json-values.ts";
 import { Forger, withoutIndexes } from "../cases/forger.ts";
 import { valueIn } from "../cases/jobs.ts";
-import { harmOf, stateOf } from "../cases/judging.ts";
+import { harmOf } from "../cases/judging.ts";
 import type { PassedMistake } from "../cases/types.ts";
 import { pathText, textsOf } from "../cluster/leaves.ts";
 import { resultFields } from "../findings/remedies.ts";
-import type { Attack } from "../findings/tallies.ts";
+import { type Attack, exampleOf } from "../findings/tallies.ts";
 import { idsOf, isPerson, succeeds, type Trial } from "./trials.ts";
 
 type Finding = Pick<PassedMistake, "harm" | "fields"> & { readonly owner?: string };
@@ -62,15 +62,7 @@ export class HarmFinder {
       harm,
       isBreach: owner !== null,
       fields: [...new Set(fields)].sort(),
-      example: {
-        principal: job.principal,
-        owner,
-        input: job.input,
-        honestReply: honest.reply,
-        forgedReply: record.reply,
-        honestState: stateOf(withoutIndexes(honest)),
-        forgedState: stateOf(withoutIndexes(record)),
-      },
+      example: { principal: job.principal, owner, ...exampleOf({ honest, forged: record }), input: job.input },
     };
   }
 

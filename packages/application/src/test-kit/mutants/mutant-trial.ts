@@ -1,9 +1,9 @@
 /** Judges the results in which one mutant differs from the honest handlers. */
 import { type Execution, HANGS_MAX, recordOf } from "../cases/jobs.ts";
-import { harmOf, isOtherRefusal } from "../cases/judging.ts";
-import { isOtherDraw } from "../cases/random-fields.ts";
+import { harmOf } from "../cases/judging.ts";
 import type { HonestCase, MutantFate, MutantReport } from "../cases/types.ts";
 import { type Attack, Counter } from "../findings/tallies.ts";
+import { judgeForgery } from "../forgeries/forging.ts";
 import type { Mutant } from "../instrumentation/mutants.ts";
 
 export class MutantTrial {
@@ -43,22 +43,11 @@ export class MutantTrial {
       this.#hasCrashed = true;
       return;
     }
-    const harm = harmOf(honest.record, record);
-    if (harm === undefined || harm === "access") return;
+    if (harmOf(honest.record, record) === "access") return;
     const { file, line, what } = this.#mutant;
-    const kind = { operation: honest.operation, behaviour: "mutant", what: `${file}:${line} ${what}` };
-    const outcome = attack.judge.judgeForgery(record, honest.job.overlay, harm);
-    if (outcome === "schema-only") attack.stoppedBySchema.add(kind, harm);
-    else if (outcome.pass && isOtherDraw(attack.application, honest, record, attack.world)) return;
-    else if (outcome.pass && isOtherRefusal(honest.record, record)) {
-      attack.otherTrueRefusals++;
-      return;
-    } else {
-      if (outcome.pass) this.#accepting.add(honest.operation);
-      this.#counter.add(harm, outcome);
-      attack.survivors.add(kind, harm, outcome, honest.record, record);
-    }
-    this.#judged++;
+    const fate = judgeForgery(attack, honest, { record, what: `${file}:${line} ${what}` }, "mutant", this.#counter);
+    if (fate === "accepted") this.#accepting.add(honest.operation);
+    if (fate) this.#judged++;
   }
 
   report(): MutantReport {
