@@ -21,7 +21,9 @@ const rotate = vi.fn<() => Promise<unknown>>();
 const recorded = recordingPort({ clientsRotate: rotate });
 /** The double answers only with promises, and the description of a cancelled job needs its title at once. */
 const jobs = { get: () => ({ stored: { title: "Backup" } }), cancel: recorded.port.base.jobs.cancel };
-const port = new Proxy(recorded.port, { get: (all, name) => (name === "jobs" ? jobs : Reflect.get(all, name)) });
+const port = new Proxy(recorded.port, {
+  get: (all, name, self) => (name === "jobs" ? jobs : Reflect.get(all, name, self)),
+});
 const api = recordedApi({ port });
 const servers: AdministrationServer[] = [];
 let db: TestDatabase;

@@ -9,7 +9,7 @@ import type { ManagerFeed } from "../storage/feed.ts";
 import type { RegulatorLink } from "./regulator-link.ts";
 import type { StateLink } from "./state-link.ts";
 
-interface Base {
+interface BaseLayer {
   readonly server: ServerProcess;
   readonly cluster: ClusterFile;
   readonly log: Logger;
@@ -21,4 +21,4 @@ interface Base {
   readonly state: StateLink;
 }
 
-export type BaseParts<Name extends keyof Base> = Pick<Base, Name>;
+export type BaseParts<Name extends keyof BaseLayer> = Pick<BaseLayer, Name>;
