@@ -8,7 +8,7 @@ const FAULTS = [
   ...["crashes", "restarts", "leaderCrashes", "everythingAtOnce", "powerCuts", "freezes", "slowDisks", "clockJumps"],
   ...["partitions", "oneWayPartitions", "linkCuts", "ambushes", "loss", "reordering", "duplication", "cutOff"],
   ...["lostTails", "bitFlips", "wipes", "epochChanges", "leaseMoves", "gapReports"],
-  ...["takeovers:killed", "takeovers:unaware", "masterOrders"],
+  ...["takeovers:killed", "takeovers:unaware", "masterOrders", "checkedBeforeHealing"],
   ...["batches:1", "batches:2-3", "batches:4-7", "batches:8-15", "settlementsWithSurvivors"],
   ...["serverConvicted", "quarantined", "hostBlocked"].map((fact) => `fact:${fact}`),
   ...["A1", "A2", "A3", "A4", "A5", "A6", "A7", "A8", "A9", "A15", "A16", "A17", "A22", "A23"].map(byzantine),

@@ -54,6 +54,7 @@ import { withDerivedReads } from "./worlds/derived-reads.ts";
 import { withGreedyCaller, withNarrowWindow } from "./worlds/greedy.ts";
 import { buildingIndexes } from "./worlds/index-builds.ts";
 import { withJoins } from "./worlds/membership/joins.ts";
+import { withMinorityDown } from "./worlds/outages/minority-down.ts";
 import { withRetention } from "./worlds/retention/horizons.ts";
 
 export interface SeedResult {
@@ -114,6 +115,9 @@ const DERIVED_EVERY = 3;
 const GREEDY_EVERY = 29;
 const NARROW_EVERY = 13;
 const REPLAY_EVERY = 4;
+
+/** In one seed in this many, t replicas stay down, and every client must be served without them. */
+const MINORITY_DOWN_EVERY = 17;
 
 const CHECKERS: readonly Checker[] = [
   checkAgreement,
@@ -201,6 +205,7 @@ function vary(plan: WorldPlan): WorldPlan {
 }
 
 function withService(plan: WorldPlan): WorldPlan {
+  if (plan.seed % MINORITY_DOWN_EVERY === 0 && !plan.changing) return withMinorityDown(plan);
   if (plan.seed % INDEX_BUILD_EVERY === 0) return buildingIndexes(plan);
   if (plan.seed % BOARD_EVERY === 0) return servingBoard(plan);
   if (plan.seed % RETENTION_EVERY === 0) return withRetention(plan);

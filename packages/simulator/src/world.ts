@@ -169,6 +169,7 @@ export class World {
     this.time.runUntil(safetyPhaseMs, () => false);
     this.#witness.takeSnapshot();
     this.#isHealed = true;
+    if (this.#plan.isServedBeforeHealing) this.#count("checkedBeforeHealing");
     for (const host of this.#hosts.values()) if (this.#isNoticed(this.#intruders.of(host.server))) host.crash("killed");
     this.#injector.heal();
     const isDone = (): boolean => this.clients.every((client) => client.done) && this.#deployment?.done !== false;

@@ -172,6 +172,7 @@ export class PrimaryRegulator {
       role: this.#core.epoch > 0 ? "primary" : "backup",
       operations: {
         load: this.#core.load,
+        neededReplicas: this.#core.neededReplicas,
         holds: this.#core.holdPressures,
         conflicts: this.#core.conflicts,
         passwords: this.#listener.passwordLoad,

@@ -36,6 +36,7 @@ import {
   isAdmitting,
   judgeAndAct,
   markActivity,
+  neededReplicas,
   onAcceptance,
   onAnswer,
   onCancelRequest,
@@ -117,6 +118,9 @@ export function createTrafficRegulator(
     },
     get isBelowQuorum() {
       return regulator.lifecycle.quorum.isMissing;
+    },
+    get neededReplicas() {
+      return neededReplicas(regulator);
     },
     get stalledMs() {
       return overdueMs(regulator);

@@ -1,11 +1,13 @@
 /** What the regulator's process reads from its core for health reports and readiness probes. */
-import type { ConflictTotal, Epoch, HoldPressure, LoadReport } from "@redoubt/shared";
+import type { ConflictTotal, Epoch, HoldPressure, LoadReport, ServerName } from "@redoubt/shared";
 
 export interface RegulatorStatus {
   /** True while requests are admitted: primary, all domains settled, and genesis verified. */
   readonly ready: boolean;
   /** True while too few replicas or masters are reachable to decide requests: clients get 503. */
   readonly isBelowQuorum: boolean;
+  /** Replicas that a change in flight waits for, although a majority answers. */
+  readonly neededReplicas: readonly ServerName[];
   /** How long clients' requests have been overdue without any being released. */
   readonly stalledMs: number;
   /** The part of L2 that clients caused. */

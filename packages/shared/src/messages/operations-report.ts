@@ -26,6 +26,8 @@ export type OperationsReport = {
   readonly load?: LoadReport | undefined;
   readonly passwords?: PasswordLoad | undefined;
   readonly holds?: readonly HoldPressure[] | undefined;
+  /** Replicas that a change in flight waits for, although a majority answers. */
+  readonly neededReplicas?: readonly string[] | undefined;
   /** Only the counts that have risen recently. */
   readonly conflicts?: readonly ConflictTotal[] | undefined;
 };

@@ -24,7 +24,7 @@ import { duplicateEntries, refusedTails } from "./batches/flawed-entries.ts";
 import { joinedSurvivors } from "./batches/joined-survivors.ts";
 import { lateBatches } from "./batches/late-batches.ts";
 import { silentMember } from "./batches/silent-member.ts";
-import { splitVote, withheldVote } from "./batches/split-vote.ts";
+import { releasedThenWithheld, splitVote, withheldAcrossFailover, withheldVote } from "./batches/split-vote.ts";
 import { DERIVED_READ_WORLDS } from "./derived-reads.ts";
 import { withGreedyCaller, withNarrowWindow } from "./greedy.ts";
 import { INDEX_BUILD_WORLDS } from "./index-builds.ts";
@@ -99,6 +99,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   refusals: refused,
   "refused-tails": refusedTails,
   regroupings,
+  "released-then-withheld": releasedThenWithheld,
   replacements,
   "replica-outages": replicaOutages,
   retention: withRetention,
@@ -120,5 +121,6 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   versions: changingVersions,
   whispers: whispered,
   "wiped-masters": wipedMasters,
+  "withheld-across-failover": withheldAcrossFailover,
   "withheld-vote": withheldVote,
 };

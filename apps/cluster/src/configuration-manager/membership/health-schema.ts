@@ -138,6 +138,7 @@ const schema = z.object({
       load: load.optional(),
       passwords: passwords.optional(),
       conflicts: z.array(conflictTotal).max(CONFLICTS_COUNTED_MAX).optional(),
+      neededReplicas: z.array(z.string().max(64)).max(64).optional(),
       holds: z.array(holdPressure).max(HOLD_PRESSURES_MAX).optional(),
     })
     .optional(),

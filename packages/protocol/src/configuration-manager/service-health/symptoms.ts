@@ -20,6 +20,8 @@ export interface ServiceSample {
   readonly hasPrimary: boolean;
   /** The regulator refuses requests because it reaches no quorum. */
   readonly isBelowQuorum: boolean;
+  /** Replicas that a change in flight waits for, although a majority answers. */
+  readonly neededReplicas: readonly ServerName[];
   /** How long requests have been overdue without any being verified. */
   readonly stalledMs: number;
   /** Requests since the previous sample that got their reply, and that got a status of 500 or above. */
@@ -51,7 +53,7 @@ const describe = ({ component, working, missing }: GroupSample): string =>
 
 /** The likeliest cause first; empty when clients are served. */
 export function symptomsOf(sample: ServiceSample): Symptom[] {
-  const { groups, hasPrimary, isBelowQuorum, stalledMs, succeeded, failed } = sample;
+  const { groups, hasPrimary, isBelowQuorum, neededReplicas, stalledMs, succeeded, failed } = sample;
   const symptoms = QUORUM_TITLES.flatMap(([component, title]): Symptom[] => {
     const group = groups.find((each) => each.component === component);
     if (group === undefined || group.working >= group.quorum) return [];
@@ -62,17 +64,17 @@ export function symptomsOf(sample: ServiceSample): Symptom[] {
     const detail = regulators === undefined ? "none is placed" : describe(regulators);
     symptoms.push({ kind: "quorum", title: "no traffic regulator accepts requests", detail });
   }
+  const need =
+    neededReplicas.length > 0 &&
+    symptoms.length === 0 &&
+    `a change that may have been answered cannot be decided without ${neededReplicas.join(" or ")}: start or replace it`;
   if (isBelowQuorum && symptoms.length === 0) {
-    const down = groups.find(({ component }) => component === "state-replica")?.missing ?? [];
-    // Every group has its quorum, so a settlement waits for a replica that may hold a released change.
-    const detail =
-      down.length > 0
-        ? `the traffic regulator answers 503, and needs ${down.join(" or ")} to decide a change that was in flight: start or replace it`
-        : "the traffic regulator cannot reach enough state replicas or masters and answers 503";
+    const detail = need || "the traffic regulator cannot reach enough state replicas or masters and answers 503";
     symptoms.push({ kind: "quorum", title: "quorum is unavailable", detail });
   }
   if (stalledMs >= STALLED_MS) {
-    const detail = `pending requests are ${Math.round(stalledMs / 1000)} s overdue`;
+    const overdue = `pending requests are ${Math.round(stalledMs / 1000)} s overdue`;
+    const detail = need && !isBelowQuorum ? `${overdue}, because ${need}` : overdue;
     symptoms.push({ kind: "stalled", title: "no request is being verified", detail });
   }
   if (failed > 0 && failed >= ERROR_SHARE * (failed + succeeded)) {

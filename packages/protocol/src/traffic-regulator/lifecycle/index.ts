@@ -41,6 +41,6 @@ export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";
 export { onTesterAsked } from "./release/designations.ts";
 export { onShortcutIs } from "./release/shortcut.ts";
 export { createLifecycleState, type LifecycleContext, type LifecycleState } from "./state.ts";
-export { answerBelowQuorum, overdueMs, refuseBelowQuorum } from "./timeouts/quorum.ts";
+export { answerBelowQuorum, neededReplicas, overdueMs, refuseBelowQuorum } from "./timeouts/quorum.ts";
 export { markActivity, runDueTimers, runMaintenance } from "./timeouts/retries.ts";
 export { onForgottenRequest } from "./forgotten.ts";

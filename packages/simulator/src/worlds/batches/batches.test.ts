@@ -10,7 +10,7 @@ import { differingTesters } from "./differing-testers.ts";
 import { duplicateEntries, refusedTails } from "./flawed-entries.ts";
 import { joinedSurvivors } from "./joined-survivors.ts";
 import { SILENCE_MS, SILENCES_AT_MS, silentMember } from "./silent-member.ts";
-import { splitVote, withheldVote } from "./split-vote.ts";
+import { releasedThenWithheld, splitVote, withheldAcrossFailover, withheldVote } from "./split-vote.ts";
 
 /** Runs one seed, which must violate nothing. */
 function run(alter: Alter, seed = 1): Observation & Pick<World, "counts"> {
@@ -77,6 +77,13 @@ describe("batches violate nothing", { timeout: 120_000 }, () => {
     const { counts } = run(withheldVote);
     expect(counts["byzantine:S-abstain"]).toBeGreaterThan(0);
     expect(counts["fact:discardServer"]).toBeUndefined();
+  });
+
+  test.each([
+    ["during the dispute", withheldAcrossFailover],
+    ["after it has released the batch", releasedThenWithheld],
+  ] as const)("when a faulty tester abstains, and the regulator fails over %s", (_when, alter) => {
+    expect(run(alter).counts).toMatchObject({ "takeovers:killed": 1, "byzantine:S-abstain": expect.any(Number) });
   });
 
   test.each([

@@ -4,6 +4,7 @@
  * gives the regulator no verdict at all.
  */
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
+import { seededRandom } from "../../random.ts";
 import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";
 import { calm, crowd } from "./crowds.ts";
@@ -35,6 +36,43 @@ export const withheldVote = (usual: WorldPlan): WorldPlan => ({
   ...splitVote(usual),
   faults: { network: CALM, events: [] },
   behavioursOf: (server) => (server === FAULTY ? [abstain] : []),
+});
+
+/** The regulator fails over during the dispute. The faulty member goes on, so the service must return without its verdict. */
+export function withheldAcrossFailover(usual: WorldPlan): WorldPlan {
+  const atMs = seededRandom(usual.seed).fork("failover").between(1_800, 5_000);
+  return { ...failingOver(withheldVote(usual), atMs), safetyPhaseMs: atMs + 12_000, isServedBeforeHealing: true };
+}
+
+/**
+ * The faulty member passes the batch for the first regulator, which releases it and fails over, and gives the second no
+ * verdict. The batch must stay, although requests wait for it until that member is replaced.
+ */
+export function releasedThenWithheld(usual: WorldPlan): WorldPlan {
+  const twoFaced: SeededAdversaryFactory = (tools) => {
+    const [first, second] = [passForRegulator(tools), abstain(tools)];
+    const bendMessage: typeof first.bendMessage = (to, ...rest) =>
+      (to === "traffic-regulator-1" ? first : second).bendMessage?.(to, ...rest) ?? [];
+    return { ...second, bendMessage };
+  };
+  const plan = failingOver(splitVote(usual), seededRandom(usual.seed).fork("failover").between(500, 900));
+  const safetyPhaseMs = 9_000;
+  let isReplaced = false;
+  const replace = { kind: "script", atMs: safetyPhaseMs, lastsMs: 0, run: () => (isReplaced = true) } as const;
+  return {
+    ...plan,
+    faults: { network: CALM, events: [...(plan.faults?.events ?? []), replace] },
+    behavioursOf: (server) => (server === FAULTY ? [twoFaced] : []),
+    objects: (tester, test) => plan.objects?.(tester, test) === true && !(isReplaced && tester === FAULTY),
+    safetyPhaseMs,
+    noticed: new Set(["S-abstain"]),
+  };
+}
+
+const failingOver = (plan: WorldPlan, atMs: number): WorldPlan => ({
+  ...plan,
+  shape: { ...plan.shape, regulators: 2 },
+  faults: { network: CALM, events: [{ kind: "script", atMs, lastsMs: 0, run: ({ takeOver }) => takeOver("killed") }] },
 });
 
 export function splitVote(usual: WorldPlan): WorldPlan {

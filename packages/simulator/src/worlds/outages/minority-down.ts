@@ -3,12 +3,13 @@
  * the last seconds, so every client must have its answers before the missing replicas come back.
  */
 import { lyingLists } from "@redoubt/adversary";
-import type { ServerName } from "@redoubt/shared";
+import { componentOf, type ServerName } from "@redoubt/shared";
 import type { FaultEvent, Stage } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
 import { CALM } from "../../runtime/network.ts";
 import { namedClients, type WorldPlan } from "../../world-plan.ts";
 import { withJoins } from "../membership/joins.ts";
+import { isPrimary } from "../placement-watch.ts";
 
 const FIRST_CRASH_MS = 2_000;
 const CRASHES = 3;
@@ -16,72 +17,91 @@ const APART_MS = 1_500;
 /** After the last crash. A restarted replica's requests for epochs back off for some seconds. */
 const RECOVERY_MS = 15_000;
 const END_MS = FIRST_CRASH_MS + CRASHES * APART_MS + RECOVERY_MS;
+const USUAL = { masters: 3, executionServers: 3 };
 
 const names = (component: string, count: number): ServerName[] =>
   Array.from({ length: count }, (_, index) => `${component}-${index + 1}`);
+const isReplica = (server: ServerName): boolean => componentOf(server) === "state-replica";
 const script = (atMs: number, run: (stage: Stage) => void): FaultEvent => ({ kind: "script", atMs, lastsMs: 0, run });
 
 /** A crash at an append loses a batch that the other replicas have. */
-function crashes(
-  random: SeededRandom,
-  replicas: readonly ServerName[],
-  alongside: (stage: Stage) => void,
-): FaultEvent[] {
+function crashes(random: SeededRandom, replicas: readonly ServerName[], failsOver: boolean): FaultEvent[] {
   return Array.from({ length: CRASHES }, (_, index) => {
     const [server, downMs] = [random.pick(replicas), random.between(20, 1_000)];
     const how = random.pick(["killed", "power-cut"] as const);
     return script(FIRST_CRASH_MS + index * APART_MS + random.between(0, 300), (stage) =>
       stage.hosts.get(server)?.crashAfter(0, "append", () => {
         stage.crash(server, downMs, how);
-        alongside(stage);
+        if (failsOver) failOver(stage, random);
       }),
     );
   });
 }
 
-function world(plan: WorldPlan, faultsTolerated: number, events: readonly FaultEvent[], spares = 0): WorldPlan {
-  const replicas = 2 * faultsTolerated + 1 + spares;
-  return {
-    ...plan,
-    shape: { ...plan.shape, faultsTolerated, replicas, masters: 3, executionServers: 3, regulators: 2 },
-    clients: namedClients("honest", 4, 40).map((client) => ({ ...client, thinkMs: 300 })),
-    faults: { network: CALM, events },
-    safetyPhaseMs: END_MS,
-    isServedBeforeHealing: true,
-    behavioursOf: () => [],
-    changing: false,
-    faultyReplicas: new Set(),
-    accomplices: new Set(),
-  };
-}
-
-function minorityDown(plan: WorldPlan, alongside: (stage: Stage, random: SeededRandom) => void, spares = 0): WorldPlan {
-  const random = seededRandom(plan.seed).fork("minority down");
-  const faultsTolerated = random.chance(0.2) ? 2 : 1;
-  const up = names("state-replica", 2 * faultsTolerated + 1);
-  const down = Array.from({ length: faultsTolerated }, () => up.splice(random.below(up.length), 1)).flat();
-  const events: FaultEvent[] = [
-    { kind: "crash", servers: down, atMs: random.between(500, 900), lastsMs: END_MS },
-    ...crashes(random, up, (stage) => alongside(stage, random)),
-  ];
-  return world(plan, faultsTolerated, events, spares);
-}
-
 /** The regulator fails at the same moment as a replica, as if they shared a host. */
-const failOver = (stage: Stage, random: SeededRandom): void => {
+function failOver(stage: Stage, random: SeededRandom): void {
   if (random.chance(0.3)) stage.crash("traffic-regulator-1", random.between(20, 500), "power-cut");
   else stage.takeOver(random.chance(0.7) ? "killed" : "unaware");
-};
+}
 
-/** A spare replica joins in the place of one that is down, while the others crash. */
-function withReplacement(plan: WorldPlan): WorldPlan {
-  const served = withJoins(minorityDown(plan, () => undefined, 1));
-  const all = names("state-replica", served.shape.replicas);
-  const replace = script(FIRST_CRASH_MS + seededRandom(plan.seed).fork("replacement").between(-500, 2_000), (stage) => {
-    const gone = served.faults?.events.flatMap((event) => (event.kind === "crash" ? event.servers : []))[0];
-    stage.wantReplicas(all.filter((server) => server !== gone));
-  });
-  return { ...served, faults: { network: CALM, events: [...(served.faults?.events ?? []), replace] } };
+/** No replica lies, because those that are down use up the t faults. */
+const honest = (plan: WorldPlan, events: readonly FaultEvent[]): WorldPlan => ({
+  ...plan,
+  clients: namedClients("honest", 4, 40).map((client) => ({ ...client, thinkMs: 300 })),
+  faults: { network: CALM, events },
+  safetyPhaseMs: END_MS,
+  isServedBeforeHealing: true,
+  behavioursOf: () => [],
+  changing: false,
+  faultyReplicas: new Set(),
+  accomplices: new Set(),
+});
+
+interface Meanwhile {
+  readonly failsOver?: boolean;
+  /** A spare replica joins, and may crash too. It takes the place of one that is down, or of one that is up. */
+  readonly joins?: boolean;
+}
+
+function minorityDown(plan: WorldPlan, { failsOver = false, joins = false }: Meanwhile): WorldPlan {
+  const random = seededRandom(plan.seed).fork("minority down");
+  const members = names("state-replica", 2 * plan.shape.faultsTolerated + 1);
+  const all = names("state-replica", members.length + Number(joins));
+  const others = [...members];
+  const down = Array.from({ length: plan.shape.faultsTolerated }, () =>
+    others.splice(random.below(others.length), 1),
+  ).flat();
+  const up = all.filter((server) => !down.includes(server));
+  const events: FaultEvent[] = [
+    { kind: "crash", servers: down, atMs: random.between(500, 900), lastsMs: END_MS },
+    ...crashes(random, up, failsOver),
+  ];
+  if (joins) {
+    const leaving = random.pick(random.chance(0.7) ? down : others);
+    const wanted = all.filter((server) => server !== leaving);
+    events.push(script(FIRST_CRASH_MS + random.between(-500, 2_000), (stage) => stage.wantReplicas(wanted)));
+  }
+  const world = { ...honest(plan, events), shape: { ...plan.shape, replicas: all.length, regulators: 2 } };
+  return joins ? withJoins(world) : world;
+}
+
+/**
+ * An ordinary seed with a minority down. It keeps its network, its attacker, its compromised execution servers and its
+ * other faults, except damage to a replica's disk, which would be one fault too many.
+ */
+export function withMinorityDown(plan: WorldPlan): WorldPlan {
+  const random = seededRandom(plan.seed).fork("meanwhile");
+  const world = minorityDown(plan, { failsOver: random.chance(0.5), joins: random.chance(0.5) });
+  const later = (plan.faults?.events ?? [])
+    .filter((event) => !((event.kind === "wipe" || event.kind === "bitFlips") && isReplica(event.server)))
+    .map((event) => ({ ...event, atMs: FIRST_CRASH_MS + event.atMs }));
+  const attackers = plan.clients.filter(({ attacks }) => attacks.length > 0);
+  return {
+    ...world,
+    clients: [...world.clients, ...attackers.map((client) => ({ ...client, startMs: FIRST_CRASH_MS }))],
+    faults: { network: plan.faults?.network ?? CALM, events: [...(world.faults?.events ?? []), ...later] },
+    behavioursOf: (server, life) => (isReplica(server) ? [] : plan.behavioursOf(server, life)),
+  };
 }
 
 /** The regulator suspends the shortcut, and its attempts to resume it are lost until the returned function is called. */
@@ -117,10 +137,58 @@ function deniedReleases(plan: WorldPlan): WorldPlan {
       stage.later(1_000, () => ambush(stage));
     }),
   );
-  const calm = world(plan, 1, events);
+  return withDenyingReplica(plan, events);
+}
+
+/**
+ * The end of a suspension is decided just before a settlement that relies on it, and the settlement is then slow. A
+ * regulator that used the shortcut at once would release batches that this settlement aborts.
+ */
+function resumedDuringSettlement(plan: WorldPlan): WorldPlan {
+  const masters = names("state-master", 3);
+  const ambush = (stage: Stage, mendClaims: () => void): void => {
+    const primary = [...stage.hosts.values()].find(isPrimary);
+    const followers = masters.flatMap((server) => (server !== primary?.server && stage.hosts.get(server)) || []);
+    const slowDisks = (syncMs: number): void => {
+      for (const host of followers) host.syncMs = syncMs;
+    };
+    const mends = [stage.lose("report"), stage.cut(masters.map((master) => ["state-replica-2", master]))];
+    const mendLists = stage.lose("promised");
+    const mendRegulator = stage.cut(masters.map((master) => [master, "traffic-regulator-1"]));
+    // The masters open an epoch for a member that has restarted, and the regulator does not hear of it.
+    stage.later(100, () => stage.crash("state-replica-3", 5, "killed"));
+    stage.later(250, () => {
+      mends.push(stage.lose("stream"));
+      mendRegulator();
+      slowDisks(130);
+      mendClaims();
+      primary?.crashAfter(0, "append", () => {
+        stage.later(2, mendLists);
+        stage.later(10, () => slowDisks(600));
+        stage.later(300, () => followers.map((host) => host.healDisk()));
+        for (const mend of mends) stage.later(1_200, mend);
+      });
+    });
+  };
+  const events = [
+    script(seededRandom(plan.seed).fork("resumed").between(500, 700), (stage) => {
+      const mendClaims = keepSuspended(stage);
+      stage.later(1_600, () => ambush(stage, mendClaims));
+    }),
+  ];
+  const world = withDenyingReplica(plan, events);
+  const clients = namedClients("honest", 4, 12).map((client) => ({ ...client, thinkMs: 80 }));
   return {
-    ...calm,
-    shape: { ...calm.shape, profile: "optimized" },
+    ...world,
+    clients: clients.map((client, index) => ({ ...client, startMs: index < 2 ? 400 : 2_000 })),
+    safetyPhaseMs: 4_500,
+  };
+}
+
+function withDenyingReplica(plan: WorldPlan, events: readonly FaultEvent[]): WorldPlan {
+  return {
+    ...honest(plan, events),
+    shape: { ...plan.shape, ...USUAL, profile: "optimized", faultsTolerated: 1, replicas: 3, regulators: 2 },
     clients: namedClients("honest", 4, 90).map((client) => ({ ...client, thinkMs: 80 })),
     safetyPhaseMs: 8_000,
     isServedBeforeHealing: false,
@@ -129,9 +197,17 @@ function deniedReleases(plan: WorldPlan): WorldPlan {
   };
 }
 
+const calmly =
+  (meanwhile: Meanwhile) =>
+  (plan: WorldPlan): WorldPlan =>
+    minorityDown({ ...plan, shape: { ...plan.shape, ...USUAL } }, meanwhile);
+
 export const MINORITY_WORLDS = {
   "denied-releases": deniedReleases,
-  "minority-down": (plan: WorldPlan): WorldPlan => minorityDown(plan, () => undefined),
-  "minority-down-failovers": (plan: WorldPlan): WorldPlan => minorityDown(plan, failOver),
-  "minority-down-joins": withReplacement,
+  "minority-down": calmly({}),
+  "minority-down-failovers": calmly({ failsOver: true }),
+  "minority-down-joins": calmly({ joins: true }),
+  "minority-down-joins-failovers": calmly({ failsOver: true, joins: true }),
+  "minority-down-ordinary": withMinorityDown,
+  "resumed-during-settlement": resumedDuringSettlement,
 } as const;

@@ -54,6 +54,7 @@ export class ServiceSampler {
       groups: SERVER_COMPONENTS.flatMap((component) => this.#group(component)),
       hasPrimary: primary !== undefined,
       isBelowQuorum: belowQuorum > 0,
+      neededReplicas: primary?.health?.operations?.neededReplicas ?? [],
       stalledMs,
       succeeded: 0,
       failed: 0,

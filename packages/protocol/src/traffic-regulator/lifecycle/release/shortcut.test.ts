@@ -58,4 +58,6 @@ test("a disputed survivor of an earlier regulator is aborted only if the masters
     .sentOf("requestEpoch")
     .flatMap(({ message }) => (message.kind === "requestEpoch" ? message.invalid : []));
   expect(invalid[0]).toMatchObject({ digest: changeOf(request), ifUnreleased: true });
+  stage.answer("state-replica-1", request, { verdict: PASS });
+  expect(stage.core.neededReplicas).toEqual(["state-replica-3"]);
 });

@@ -3,10 +3,10 @@
  * in a settlement: a batch that one member has and another lacks may have been released, if the second one lies. With the
  * third member down, the masters could neither keep the batch nor abort it, and every write would wait for that member.
  *
- * So the regulator suspends the shortcut when a member falls silent or a settlement is late, and has the masters record the
- * batches that it has released. They may abort any other. The record outlasts this regulator, so the service also returns
- * if it fails together with a second member. The shortcut is used only while the masters have confirmed that it is not
- * suspended, which a new regulator has to ask first (docs/internals/protocol.md §4).
+ * So the regulator suspends the shortcut when a member falls silent, testers disagree or a settlement is late, and has
+ * the masters record the batches that it has released. They may abort any other. The record outlasts this regulator, so the
+ * service also returns if it fails together with a second member. The shortcut is used only while the masters have
+ * confirmed that it is not suspended, which a new regulator has to ask first (docs/internals/protocol.md §4).
  */
 import {
   type ClusterRange,
@@ -20,9 +20,12 @@ import {
 import { inRanges } from "../../../ranges.ts";
 import { isPrimary } from "../../context.ts";
 import { isHeardWithin, type LeasesContext, ping, sendToMasters } from "../../leases/index.ts";
+import type { Attempt } from "../../logs/index.ts";
 
 /** How long a member may be silent, or an epoch unsettled, before the shortcut is suspended. */
 const SUSPEND_AFTER_MS = 400;
+/** Longer than the pause between two retries of an attempt. */
+const DISPUTE_LASTS_MS = 1_000;
 const REPEAT_MS = 50;
 const PING_MS = 500;
 
@@ -36,6 +39,7 @@ export class Shortcut {
   changedAt = 0;
   sentAt = Number.NEGATIVE_INFINITY;
   pingedAt = Number.NEGATIVE_INFINITY;
+  disputedUntil = Number.NEGATIVE_INFINITY;
   /** When a reply first waited for each member that has not been heard since. */
   readonly silentSince = new Map<ServerName, number>();
   /** The batches that it has released and that are not verified yet, each with one of its object clusters. */
@@ -66,6 +70,12 @@ export function noteSilent({ lifecycle: { shortcut }, step }: ShortcutContext, m
   if (!shortcut.silentSince.has(member)) shortcut.silentSince.set(member, step.now);
 }
 
+/** Call while an attempt lacks verdicts. If testers disagree, the deciding one may be faulty and never give its own. */
+export function noteDispute({ lifecycle: { shortcut }, step: { now } }: ShortcutContext, attempt: Attempt): void {
+  const isObjected = [...attempt.votes.values()].some(({ verdict }) => verdict && verdict.kind !== "pass");
+  if (isObjected && now - attempt.startedAt >= SUSPEND_AFTER_MS) shortcut.disputedUntil = now + DISPUTE_LASTS_MS;
+}
+
 function want({ lifecycle: { shortcut }, step }: ShortcutContext, wanted: Shortcut["wanted"], number: number): void {
   Object.assign(shortcut, {
     wanted,
@@ -83,7 +93,7 @@ export function reviewShortcut(regulator: ShortcutContext, isDisputed = false): 
   const { now } = regulator.step;
   if (shortcut.lease !== regulator.epoch) want(regulator, "unknown", 0);
   shortcut.lease = regulator.epoch;
-  if (isDisputed || isMemberMissing(regulator)) {
+  if (isDisputed || now < shortcut.disputedUntil || isMemberMissing(regulator)) {
     if (shortcut.wanted !== "suspended") want(regulator, "suspended", shortcut.number + 1);
   } else if (shortcut.wanted === "suspended" && areAllBack(regulator)) want(regulator, "used", shortcut.number + 1);
   if (shortcut.isConfirmed || now < shortcut.sentAt + REPEAT_MS) return;

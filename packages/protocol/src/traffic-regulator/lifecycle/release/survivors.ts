@@ -33,9 +33,13 @@ interface Survivor {
   readonly names: ChangeName[];
   /** By request, the testers whose latest verdict is not a pass. */
   readonly objections: Map<RequestId, Set<ServerName>>;
+  /** The testers that have given any verdict. */
+  readonly testers: Set<ServerName>;
   readonly overdueAt: number;
   askAt: number;
 }
+
+const isDisputed = ({ objections }: Survivor): boolean => [...objections.values()].some(({ size }) => size > 0);
 
 export class Survivors {
   readonly byDigest = new Map<Digest, Survivor>();
@@ -46,7 +50,7 @@ export class Survivors {
   }
 
   get isDisputed(): boolean {
-    return [...this.byDigest.values()].some(({ objections }) => [...objections.values()].some(({ size }) => size > 0));
+    return [...this.byDigest.values()].some(isDisputed);
   }
 
   requestIds(): RequestId[] {
@@ -75,6 +79,7 @@ export function noteSurvivors(
       cluster: clusters[0]?.from ?? 0,
       names: [],
       objections: new Map(),
+      testers: new Set(),
       overdueAt,
       askAt: overdueAt,
     };
@@ -112,6 +117,16 @@ export function askAboutSurvivors(regulator: SurvivorContext): void {
 const isOwn = ({ logs }: SurvivorContext, { names }: Survivor): boolean =>
   names.some(({ requestId }) => logs.pending(requestId)?.current?.dispatch !== undefined);
 
+/** The members whose verdict is missing for a disputed survivor that an earlier regulator may have released. */
+export function decidingTesters(regulator: SurvivorContext): ServerName[] {
+  if (regulator.wanted?.profile === "basic") return [];
+  return [...regulator.lifecycle.survivors.byDigest.values()]
+    .filter((survivor) => isDisputed(survivor) && !isOwn(regulator, survivor))
+    .flatMap(({ cluster, testers }) =>
+      regulator.leases.placement.domainOf(cluster).members.filter((member) => !testers.has(member)),
+    );
+}
+
 /** Counts a verdict on an entry of a survivor, and has the batch aborted once enough testers object to one entry. */
 export function onSurvivorVerdict(
   regulator: SurvivorContext,
@@ -124,6 +139,7 @@ export function onSurvivorVerdict(
   if (!survivor || !name || !verdict || !wanted) return;
   const objections = survivor.objections.get(requestId) ?? new Set();
   survivor.objections.set(requestId, objections);
+  survivor.testers.add(tester);
   if (verdict.kind === "pass") objections.delete(tester);
   else objections.add(tester);
   const domain = regulator.leases.placement.domainOf(survivor.cluster);

@@ -90,6 +90,15 @@ describe("when quorum is lost", () => {
     expect(stage.status(stage.admit("alice", { object: "a" }, { key: "k" }))).toBe(200);
     expect(stage.core.isBelowQuorum).toBe(false);
   });
+
+  test("an epoch stays unsettled while t members are silent: those are named", () => {
+    const stage = stageAtWork();
+    stage.dispatch("alice", { object: "a" });
+    stage.open("execution-server-2");
+    expect(stage.core.neededReplicas).toEqual([]);
+    passWith(stage, MORE_THAN_STALLED_MS, ["state-replica-1", "state-replica-3"], true);
+    expect([stage.core.isBelowQuorum, stage.core.neededReplicas]).toEqual([true, ["state-replica-2"]]);
+  });
 });
 
 describe("quorum is not lost with", () => {

@@ -5,11 +5,13 @@
  * unreachable, an epoch stays unsettled, or the masters decide nothing; slowness alone does not count. Admitted
  * requests stay in L3 and continue when the servers return.
  */
+import type { ServerName } from "@redoubt/shared";
 import { type BaseContext, respond } from "../../context.ts";
-import { askMember, isHeard } from "../../leases/index.ts";
+import { askMember, HEARD_WITHIN_MS, isHeard } from "../../leases/index.ts";
 import type { PendingRequest } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
 import { mayUseShortcut } from "../release/shortcut.ts";
+import { decidingTesters } from "../release/survivors.ts";
 import type { LifecycleContext } from "../state.ts";
 
 /** Longer than an election plus a settlement with one member missing. */
@@ -74,6 +76,15 @@ export function overdueMs({ logs, lifecycle: { quorum }, step: { now } }: Lifecy
     return Math.max(0, Math.round(now - Math.max(quorum.progressAt, arrivedAt) - deadlineMs));
   }
   return 0;
+}
+
+/** The members without which a change that may have been released can be neither kept nor aborted. */
+export function neededReplicas(regulator: LifecycleContext): ServerName[] {
+  const { wanted, leases, lifecycle, step } = regulator;
+  if (!wanted || !leases.link.isHeard(step.now, HEARD_WITHIN_MS)) return [];
+  const silent = wanted.members.filter((member) => !isHeard(regulator, member));
+  const isUnsettled = lifecycle.quorum.isMissing && step.now - lifecycle.quorum.settledAt >= STALLED_MS;
+  return isUnsettled && silent.length <= wanted.faultsTolerated ? silent : [...new Set(decidingTesters(regulator))];
 }
 
 /** A released change proves that there is a quorum. */

@@ -39,7 +39,7 @@ import { DIVERGENCE_MS, judge, SILENT_MS } from "../release/answers.ts";
 import { designate } from "../release/designations.ts";
 import type { ReleaseJudgement } from "../release/release.ts";
 import { askForReply } from "../release/reply-texts.ts";
-import { reviewShortcut } from "../release/shortcut.ts";
+import { noteDispute, reviewShortcut } from "../release/shortcut.ts";
 import { askAboutSurvivors } from "../release/survivors.ts";
 import type { LifecycleContext } from "../state.ts";
 import { onDeadline } from "./missed-deadlines.ts";
@@ -164,6 +164,7 @@ function askAgain(regulator: LifecycleContext, request: PendingRequest): void {
     if (ask) askMember(regulator, member, ask);
   }
   if (isUrgent && judgement.kind === "needVerdicts") {
+    noteDispute(regulator, current);
     noteWithheldVerdicts(regulator, request, current);
     designateNext(regulator, request, current);
   }
