@@ -81,6 +81,8 @@ export const MASTER_TIMES = {
   lagSlotsMax: 8192,
   /** Slots of a backlog that a master applies per tick. */
   applySlots: 32,
+  /** Old outcomes that a master indexes or deletes per step. */
+  tidiedOutcomes: 16,
   /** Database rows per lookup of old decisions, and the lookup's retry interval. */
   lookupSlots: 256,
   lookupResendMs: 1000,

@@ -42,11 +42,11 @@ describe("outcomes of request ids", () => {
     const table = new OutcomeTable(memorySpace());
     table.set(digest(1), { kind: "closed", admittedAt: 0 });
     table.set(digest(2), { ...verified(2), admittedAt: 1_700_000_000_000 });
-    table.forget(1_600_000_000_000);
+    table.age(1_600_000_000_000);
     expect(table.has(digest(1))).toBe(true);
   });
 
-  test("are bounded in number", () => {
+  test("are bounded in number while they are recent", () => {
     const table = new OutcomeTable(memorySpace(), { generationMs: 10_000, generationMax: 10, generationsMax: 3 });
     for (let number = 0; number < 200; number++) table.set(digest(number), { kind: "closed", admittedAt: 5 });
     expect(table.size).toBeLessThanOrEqual(30);
@@ -65,6 +65,47 @@ describe("outcomes of request ids", () => {
     expect([2_497, 2_498, 2_500].map((number) => other.has(digest(number)))).toEqual([false, true, true]);
     space.rows.rows.clear();
     expect(() => other.has(digest(2_498))).toThrow(StoreDamagedError);
+  });
+
+  test("are found when they are old, at every stage of tidying and after a restart, until the horizon passes them", () => {
+    const space = { ...memorySpace(), rows: new MemoryRows() };
+    const limits = { generationMs: 10_000, generationMax: 100, generationsMax: 3 };
+    let table = new OutcomeTable(space, limits);
+    const numbers = Array.from({ length: 650 }, (_, number) => number);
+    const expectFrom = (horizon: number): void => {
+      const found = numbers.map((number) => table.get(digest(number)) ?? table.getOld(digest(number)));
+      expect(found).toEqual(numbers.map((number) => (number < horizon ? undefined : { ...verified(number), admittedAt: 5 })));
+    };
+    for (const number of numbers) table.set(digest(number), { ...verified(number), admittedAt: 5 });
+    table.age(6);
+    expect(table.size).toBe(0);
+    for (const horizon of [0, 0, 120, 120, 560, 560, 560, 650]) {
+      table.keepNewest(650 - horizon);
+      expectFrom(horizon);
+      const packed = structuredClone(table.pack());
+      table = new OutcomeTable(space, limits);
+      table.load(packed);
+      expectFrom(horizon);
+      table.tidy(50);
+      expectFrom(horizon);
+    }
+    table.tidy(650);
+    // The last page of each log is not full yet.
+    expect([table.stored, space.rows.rows.size]).toEqual([0, 2]);
+  });
+
+  test("that an earlier release has dropped are missing until the horizon passes them", () => {
+    const space = memorySpace();
+    const table = new OutcomeTable(space, { generationMs: 10_000, generationMax: 10, generationsMax: 2 });
+    for (let number = 0; number < 30; number++) table.set(digest(number), verified(number));
+    const { old: _, ...packed } = table.pack();
+    const upgraded = new OutcomeTable(space);
+    upgraded.load(packed);
+    const isCompleteWith = (count: number): boolean => {
+      upgraded.keepNewest(count);
+      return upgraded.isComplete;
+    };
+    expect([table.isComplete, isCompleteWith(21), isCompleteWith(20)]).toEqual([true, false, true]);
   });
 
   test("are unknown for invalid ids", () => {

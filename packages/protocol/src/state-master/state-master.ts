@@ -108,6 +108,7 @@ class StateMasterCore implements StateMaster {
       if (input.now >= this.#paxos.wakeAt) this.#consensus(this.#paxos.tick(input));
       this.#followDatabase();
       this.#follow(input, slotsMax);
+      this.#context.state.outcomes.tidy(MASTER_TIMES.tidiedOutcomes);
     }
     const effects = this.#effects;
     this.#effects = [];
@@ -195,7 +196,7 @@ class StateMasterCore implements StateMaster {
       snapshotProgress: progress,
       rowsAfter: this.#rows.after,
       isCopying: this.#rows.isCopying,
-      outcomes: outcomes.size,
+      outcomes: outcomes.stored,
       objects: heads.size,
     };
   }

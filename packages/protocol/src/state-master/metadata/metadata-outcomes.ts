@@ -75,7 +75,7 @@ export function applyVerify(
       });
     state.newestAdmission = Math.max(state.newestAdmission, admittedAt);
   }
-  state.outcomes.forget(state.newestAdmission - LIMITS.idempotencyWindowMs * LIMITS.idempotencyWindowsKept);
+  state.outcomes.age(state.newestAdmission - LIMITS.idempotencyWindowMs * LIMITS.idempotencyWindowsKept);
   state.survivors.delete(digest);
   for (const { cluster } of change.links) {
     const record = clusterRecord(state, cluster);

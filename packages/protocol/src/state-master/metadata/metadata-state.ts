@@ -17,6 +17,7 @@ import {
   OBJECT_CLUSTERS,
   type ObjectClusterNumber,
   type PauseRecord,
+  type RequestId,
   type ServerName,
   type Slot,
   ZERO_DIGEST,
@@ -167,3 +168,13 @@ export function isDecided({ outcomes }: MetadataState, { digest, manifest, logge
     return outcome?.kind !== "verified" || outcome.change.digest === digest;
   });
 }
+
+/**
+ * For the primary: the batch's requests that had their outcome long ago. A member that joined from a snapshot does not know
+ * their IDs, so together with t faulty ones it could make a quorum for a second change.
+ */
+export const repeatedIn = ({ outcomes }: MetadataState, { manifest }: MasterChange): RequestId[] =>
+  manifest.flatMap(({ requestId, writes }) => {
+    const outcome = outcomes.getOld(requestId);
+    return outcome && (writes.length > 0 || outcome.kind === "closed") ? [requestId] : [];
+  });

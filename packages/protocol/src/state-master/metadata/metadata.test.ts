@@ -366,7 +366,7 @@ test("the metadata digest is the same for the same commands and differs otherwis
 describe("outcomes of request ids", () => {
   const windowsMs = LIMITS.idempotencyWindowMs * LIMITS.idempotencyWindowsKept;
 
-  test("are kept for seven windows by the tickets' time of admission, and then forgotten, closed ones too", () => {
+  test("are recent for seven windows by the tickets' time of admission, and then old, closed ones too", () => {
     const epoch = run.begin();
     const start = 1_700_000_000_000;
     const first = makeChange({ request: "first", epoch, admittedAt: start });
@@ -381,6 +381,8 @@ describe("outcomes of request ids", () => {
     const third = makeChange({ request: "third", epoch, follows: second.digest, admittedAt: thirdAt });
     run.apply(verify(third));
     expect([...run.state.outcomes.keys()]).toEqual([second.requestId, third.requestId]);
+    const kinds = [first.requestId, requestIdOf("closed")].map((id) => run.state.outcomes.getOld(id)?.kind);
+    expect(kinds).toEqual(["verified", "closed"]);
   });
 
   test("do not age when a change with an earlier ticket is verified", () => {

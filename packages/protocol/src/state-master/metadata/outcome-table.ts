@@ -1,11 +1,14 @@
 /**
- * The outcome of every request ID within the window (docs/internals/protocol.md §7), as a log in the store. Memory
- * holds only an index of about 8 bytes for each, so that a new ID is recognised without a read.
+ * The outcome of every request ID since the retention horizon (docs/internals/protocol.md §7), as a log in the store. For
+ * recent IDs, memory holds an index of about 8 bytes each, so that a new ID is recognised without a read.
  *
- * IDs are grouped in generations. The oldest generation is dropped when all of it has expired or there are too many. The
- * content depends only on the applied commands, so all masters drop the same IDs.
+ * Recent IDs are grouped in generations. The oldest generation becomes *old* when all of it has expired or there are too
+ * many. Which IDs are recent depends only on the applied commands, so it is the same on all masters.
+ *
+ * Each old ID gets a row that points into the log. Masters write those rows at their own pace, and one that was upgraded
+ * lacks what its former release had dropped. So only a primary may consult old outcomes, before it proposes or answers.
  */
-import { DIGEST_BYTES, LIMITS, putDigest, type RequestId, type RequestOutcome } from "@redoubt/shared";
+import { ByteReader, ByteWriter, DIGEST_BYTES, LIMITS, putDigest, type RequestId, type RequestOutcome } from "@redoubt/shared";
 import { isDigestAt, readDigest } from "./packed-digests.ts";
 import { PagedLog } from "../../store/paged-log.ts";
 import { TABLES, type TableSpace } from "./table-space.ts";
@@ -55,7 +58,26 @@ interface Generation extends Extent {
 export interface PackedOutcomes {
   readonly added: number;
   readonly generations: readonly Extent[];
+  /** Absent up to data format 18, which dropped old outcomes. */
+  readonly old?: OldExtent;
 }
+
+/** Positions in the log. */
+interface OldExtent {
+  /** The log begins here. */
+  first: number;
+  /** The outcomes from `first` up to this one have their rows. */
+  indexed: number;
+  /** Earlier outcomes lie behind the retention horizon. */
+  horizon: number;
+  /** Earlier outcomes were dropped although the horizon had not passed them. */
+  lost: number;
+}
+
+/** Half an ID, which nobody can make two requests share. */
+const KEY_DIGITS = 32;
+/** Old outcomes that are tidied for each new one, so that tidying keeps up with any load. */
+const TIDIED_PER_OUTCOME = 3;
 
 function place(index: Int32Array, hash: number, position: number): void {
   const mask = index.length - 1;
@@ -89,34 +111,81 @@ export class OutcomeTable {
   readonly #row = new Uint8Array(ROW_BYTES);
   readonly #view = new DataView(this.#row.buffer);
   readonly #hash = this.#row.subarray(0, HASH_BYTES);
+  readonly #space: TableSpace;
   #generations: Generation[] = [];
+  /** Old generations, until all of their outcomes have rows. */
+  #unindexed: Generation[] = [];
+  #old: OldExtent = { first: 0, indexed: 0, horizon: 0, lost: 0 };
   /** The length of the log, including what has been dropped. */
   added = 0;
 
-  constructor({ rows, prefix }: TableSpace, limits: OutcomeLimits = OUTCOME_LIMITS) {
+  constructor(space: TableSpace, limits: OutcomeLimits = OUTCOME_LIMITS) {
+    const { rows, prefix } = space;
+    this.#space = space;
     this.#limits = limits;
     this.#log = new PagedLog(rows, prefix + TABLES.outcomes, ROW_BYTES);
     this.#hashes = new PagedLog(rows, prefix + TABLES.outcomeHashes, HASH_BYTES);
   }
 
-  /** Drops the generations whose requests were all admitted before this time. */
-  forget(admittedBefore: number): void {
-    while (this.#generations[0] !== undefined && this.#generations[0].newestAt < admittedBefore) this.#dropOldest();
+  /** Makes the generations old whose requests were all admitted before this time. */
+  age(admittedBefore: number): void {
+    while (this.#generations[0] !== undefined && this.#generations[0].newestAt < admittedBefore) this.#ageOldest();
+  }
+
+  #ageOldest(): void {
+    this.#unindexed.push(this.#generations.shift() as Generation);
   }
 
   /** Drops all but the `count` outcomes that were recorded last. */
   keepNewest(count: number): void {
-    while (this.size > count) this.#dropOldest(this.size - count);
+    const horizon = Math.max(this.#old.horizon, this.added - count);
+    this.#old.horizon = horizon;
+    this.#generations = this.#generations.filter((each) => each.first + each.count > horizon);
+    const [oldest] = this.#generations;
+    if (oldest && oldest.first < horizon) {
+      oldest.count -= horizon - oldest.first;
+      oldest.first = horizon;
+      oldest.index = this.#indexOf(oldest);
+    }
+    this.tidy(0);
   }
 
-  #dropOldest(countMax = Number.POSITIVE_INFINITY): void {
-    const oldest = this.#generations[0] as Generation;
-    const count = Math.min(countMax, oldest.count);
-    for (const log of [this.#log, this.#hashes]) log.drop(oldest.first, oldest.first + count);
-    oldest.first += count;
-    oldest.count -= count;
-    if (oldest.count === 0) this.#generations.shift();
-    else oldest.index = this.#indexOf(oldest);
+  /** Deletes the rows of up to `countMax` outcomes behind the horizon, or else writes those of old ones. */
+  tidy(countMax: number): void {
+    const old = this.#old;
+    const { first } = old;
+    const recent = this.#firstRecent;
+    if (first >= old.horizon && old.indexed === recent) return;
+    const { rows } = this.#space;
+    let left = countMax;
+    for (; left > 0 && old.first < Math.min(old.horizon, old.indexed); left--, old.first++) {
+      const key = this.#keyOf(idOf(this.#log.from(old.first)));
+      // An ID can have a later outcome too.
+      if (this.#numberAt(key) === old.first) rows.delete(key);
+    }
+    if (old.first === old.indexed) old.first = old.indexed = Math.max(old.indexed, old.horizon);
+    for (; left > 0 && old.indexed < recent; left--, old.indexed++)
+      rows.set(this.#keyOf(idOf(this.#log.from(old.indexed))), new ByteWriter(8).integer(old.indexed).finish().slice());
+    for (const log of [this.#log, this.#hashes]) log.drop(first, old.first);
+    this.#unindexed = this.#unindexed.filter((each) => each.first + each.count > Math.max(old.indexed, old.horizon));
+  }
+
+  #keyOf(requestId: RequestId): string {
+    return this.#space.prefix + TABLES.oldOutcomes + requestId.slice(0, KEY_DIGITS);
+  }
+
+  #numberAt(key: string): number | undefined {
+    const row = this.#space.rows.get(key);
+    return row && new ByteReader(row).integer();
+  }
+
+  get #firstRecent(): number {
+    return this.#generations[0]?.first ?? this.added;
+  }
+
+  /** False while some requests since the horizon are known only to the replicas that hold all history. */
+  get isComplete(): boolean {
+    return this.#old.lost <= this.#old.horizon;
   }
 
   #indexOf({ first, count }: Extent): Int32Array {
@@ -129,29 +198,45 @@ export class OutcomeTable {
     return index;
   }
 
+  /** The number of recent outcomes. */
   get size(): number {
-    return this.#generations.reduce((count, generation) => count + generation.count, 0);
+    return this.added - this.#firstRecent;
+  }
+
+  /** The number of outcomes in the store. */
+  get stored(): number {
+    return this.added - this.#old.first;
   }
 
   has(requestId: RequestId): boolean {
-    return this.#find(requestId) !== undefined;
+    return this.#find(requestId, this.#generations) !== undefined;
   }
 
   get(requestId: RequestId): DecidedOutcome | undefined {
-    const row = this.#find(requestId);
+    const row = this.#find(requestId, this.#generations);
     return row && decode(row);
   }
 
-  #find(requestId: RequestId): Uint8Array | undefined {
+  /** Costs a read once any outcome is old. The effect of a command must not depend on it. */
+  getOld(requestId: RequestId): DecidedOutcome | undefined {
+    const { first, indexed, horizon } = this.#old;
+    const row = this.#unindexed.length > 0 ? this.#find(requestId, this.#unindexed) : undefined;
+    if (row || indexed <= Math.max(first, horizon)) return row && decode(row);
+    const number = this.#numberAt(this.#keyOf(requestId)) ?? -1;
+    return number >= horizon ? decode(this.#log.from(number)) : undefined;
+  }
+
+  #find(requestId: RequestId, generations: readonly Generation[]): Uint8Array | undefined {
     if (!putDigest(this.#row, 0, requestId)) return undefined;
     const hash = hashOf(this.#row, 0);
-    for (let generation = this.#generations.length - 1; generation >= 0; generation--) {
-      const { index, first } = this.#generations[generation] as Generation;
+    for (let generation = generations.length - 1; generation >= 0; generation--) {
+      const { index, first } = generations[generation] as Generation;
       const mask = index.length - 1;
       for (let at = hash & mask; index[at] !== 0; at = (at + 1) & mask) {
         const entry = index[at] as number;
-        if (((entry ^ hash) & ~POSITION) !== 0) continue;
-        const row = this.#log.from(first + (entry & POSITION) - 1);
+        const number = first + (entry & POSITION) - 1;
+        if (((entry ^ hash) & ~POSITION) !== 0 || number < this.#old.horizon) continue;
+        const row = this.#log.from(number);
         if (isDigestAt(row, 0, this.#row, 0)) return row;
       }
     }
@@ -167,7 +252,7 @@ export class OutcomeTable {
     if (newest?.newestAt === 0) newest.startedAt = admittedAt;
     if (!newest || newest.count >= generationMax || admittedAt > newest.startedAt + generationMs) {
       newest = this.#begin({ startedAt: admittedAt, newestAt: admittedAt });
-      if (this.#generations.length > generationsMax) this.#dropOldest();
+      if (this.#generations.length > generationsMax) this.#ageOldest();
     }
     newest.newestAt = Math.max(newest.newestAt, admittedAt);
     putDigest(this.#row, 0, requestId);
@@ -178,6 +263,7 @@ export class OutcomeTable {
     this.#view.setFloat64(ADMITTED_AT, admittedAt);
     this.#view.setUint32(ATTEMPT_AT, outcome.kind === "verified" ? outcome.change.attempt : CLOSED);
     this.#append(newest);
+    this.tidy(TIDIED_PER_OUTCOME);
   }
 
   #begin({ startedAt, newestAt }: GenerationTimes): Generation {
@@ -216,12 +302,19 @@ export class OutcomeTable {
   }
 
   pack(): PackedOutcomes {
-    return { added: this.added, generations: this.#generations.map(({ index: _, ...extent }) => extent) };
+    const generations = this.#generations.map(({ index: _, ...extent }) => extent);
+    return { added: this.added, generations, old: { ...this.#old } };
   }
 
   /** Call on a new table whose space holds the rows. */
-  load({ added, generations }: PackedOutcomes): void {
+  load({ added, generations, old }: PackedOutcomes): void {
+    const withIndex = (extent: Extent): Generation => ({ ...extent, index: this.#indexOf(extent) });
     this.added = added;
-    this.#generations = generations.map((extent) => ({ ...extent, index: this.#indexOf(extent) }));
+    this.#generations = generations.map(withIndex);
+    const recent = this.#firstRecent;
+    this.#old = { first: recent, indexed: recent, horizon: 0, lost: recent, ...old };
+    const { generationMax } = this.#limits;
+    for (let first = this.#old.indexed; first < recent; first += generationMax)
+      this.#unindexed.push(withIndex({ startedAt: 0, newestAt: 0, first, count: Math.min(generationMax, recent - first) }));
   }
 }

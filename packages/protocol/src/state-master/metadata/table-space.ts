@@ -9,7 +9,7 @@ export interface TableSpace {
 }
 
 /** The letter that follows the prefix in a key. */
-export const TABLES = { heads: "h", nameHashes: "n", outcomes: "o", outcomeHashes: "i" } as const;
+export const TABLES = { heads: "h", nameHashes: "n", outcomes: "o", outcomeHashes: "i", oldOutcomes: "p" } as const;
 
 /** The cache is tiny, so that tests read rows. */
 export const memorySpace = (): TableSpace => ({ rows: new MemoryRows(), prefix: "", cacheBytes: 2_048 });

@@ -38,7 +38,8 @@ export class Closings {
 
   /** Starts or refreshes a closing for the regulator. Returns false if the request is already decided. */
   want({ requestId, home }: CloseMessage): boolean {
-    if (this.#context.state.outcomes.has(requestId)) return false;
+    const { outcomes } = this.#context.state;
+    if (outcomes.has(requestId) || outcomes.getOld(requestId)) return false;
     const { now } = this.#context;
     const closing = this.#closings.get(requestId);
     if (closing) closing.wantedAt = now;

@@ -38,7 +38,7 @@ export class EpochRequests {
     this.#restarts.set(member, Math.max(after, this.#restarts.get(member) ?? 0));
   }
 
-  gap(member: ServerName, message: GapMessage): void {
+  gap(member: ServerName, message: Pick<GapMessage, "cluster" | "epoch">): void {
     const record = clusterRecord(this.#context.state, message.cluster);
     if (!record || record.opened.epoch !== message.epoch || !isSettled(record)) return;
     if (record.opened.members.includes(member) && this.mayCause(member)) this.reopen(record.opened);

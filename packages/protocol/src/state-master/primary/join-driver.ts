@@ -78,6 +78,8 @@ export class JoinDriver {
     const { objectsMin, slotsMin } = this.#limits;
     const slots = applied - (state.retention?.horizon?.slot ?? 0);
     const isRefused = this.#refused.has(server) && this.#refused.get(server) === identity;
+    // A replica without history relies on the masters to refuse an old request ID.
+    if (!state.outcomes.isComplete) return false;
     if (isRefused || (state.heads.size < objectsMin && slots < slotsMin)) return false;
     // One of the first members that starts late is not evicted.
     return !(currentMembers(state).includes(server) && isOfMember(state, server, identity));

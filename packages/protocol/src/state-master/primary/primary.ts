@@ -14,7 +14,7 @@ import {
   type ToStateMaster,
 } from "@redoubt/shared";
 import type { Sender } from "../../core.ts";
-import { type MasterCommand, toMasterChange } from "../commands.ts";
+import { type MasterChange, type MasterCommand, toMasterChange } from "../commands.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
 import { isOpeningOutdated, isValidOpening } from "../metadata/metadata-epochs.ts";
 import { mayTake } from "../metadata/metadata-outcomes.ts";
@@ -71,7 +71,7 @@ export class Primary {
     this.#audit = parts.audit;
     this.#joins = parts.joins;
     this.#managers = parts.managers;
-    this.#collector = new ReportCollector(context);
+    this.#collector = new ReportCollector(context, (...report) => this.#abortRepeated(...report));
     this.#settlements = new SettlementDriver(context, (clusters) => this.#pipeline.hasInFlight(clusters));
     this.#pipeline = new VerifyPipeline(context, this.#collector, (cluster) => this.#settlements.isHeldBack(cluster));
     this.#closings = new Closings(context);
@@ -254,11 +254,19 @@ export class Primary {
     this.#unconfirmed = waiting.filter(({ askedAt }) => now < askedAt + MASTER_TIMES.unconfirmedMs);
   }
 
+  /** The other members refuse this batch, so their chains and the reporter's differ until the epoch ends. */
+  #abortRepeated(reporter: ServerName, { links }: MasterChange, requests: readonly RequestId[]): void {
+    const regulator = this.#context.state.leases.get("traffic-regulator")?.server;
+    if (regulator !== undefined) this.#send(regulator, requests);
+    for (const link of links) this.#requests.gap(reporter, link);
+  }
+
   #send(to: ServerName, requests: readonly RequestId[]): void {
     if (requests.length === 0) return;
+    const table = this.#context.state.outcomes;
     const outcomes = requests.map((requestId) => ({
       requestId,
-      outcome: this.#context.state.outcomes.get(requestId) ?? ({ kind: "unknown" } as const),
+      outcome: table.get(requestId) ?? table.getOld(requestId) ?? ({ kind: "unknown" } as const),
     }));
     const horizon = this.#context.state.retention?.horizon;
     this.#context.send("traffic-regulator", to, { kind: "outcomes", outcomes, ...(horizon && { horizon }) });

@@ -12,6 +12,7 @@ import {
   type Profile,
   readSummary,
   type ReportMessage,
+  type RequestId,
   type ServerName,
 } from "@redoubt/shared";
 import { isPassedThroughout } from "../../batch-verdicts.ts";
@@ -25,6 +26,7 @@ import {
   isDecided,
   isInSettledEpochs,
   type MetadataState,
+  repeatedIn,
 } from "../metadata/metadata-state.ts";
 
 export interface Candidate {
@@ -53,16 +55,21 @@ const DECODED_FACTOR = 6;
 
 type ReportedChange = ReportMessage["changes"][number];
 
+type OnRepeated = (reporter: ServerName, change: MasterChange, requests: readonly RequestId[]) => void;
+
 export class ReportCollector {
   readonly #context: MasterContext;
+  readonly #onRepeated: OnRepeated;
   readonly #candidates = new Map<Digest, Candidate>();
   /** Candidates by a digest they follow. */
   readonly #successors = new Map<Digest, Set<Candidate>>();
   readonly #shares = new Map<ServerName, { count: number; bytes: number }>();
   #prunedAt = 0;
 
-  constructor(context: MasterContext) {
+  /** `onRepeated` is called for each report of a batch that can never be verified, because it repeats these requests. */
+  constructor(context: MasterContext, onRepeated: OnRepeated = () => undefined) {
     this.#context = context;
+    this.#onRepeated = onRepeated;
   }
 
   /**
@@ -95,6 +102,11 @@ export class ReportCollector {
     const bytes = CANDIDATE_BYTES + DECODED_FACTOR * summary.length;
     if (share.count >= CANDIDATES_MAX || share.bytes + bytes > CANDIDATE_BYTES_MAX) return undefined;
     if (!isInSettledEpochs(state, change)) return undefined;
+    const repeated = repeatedIn(state, change);
+    if (repeated.length > 0) {
+      this.#onRepeated(from.server, change, repeated);
+      return undefined;
+    }
     const { terms } = readSummary(summary);
     const candidate: Candidate = {
       change,

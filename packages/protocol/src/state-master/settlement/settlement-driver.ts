@@ -21,6 +21,7 @@ import {
   isDecided,
   isInSettledEpochs,
   type OpenEpoch,
+  repeatedIn,
 } from "../metadata/metadata-state.ts";
 import { unreleasedIn } from "../metadata/shortcut.ts";
 import { PromisedPages } from "./promised-pages.ts";
@@ -215,7 +216,7 @@ export class SettlementDriver {
       lists,
       faulty,
       isInvalid: (digest) => open.invalid.has(digest),
-      isDecided: (change) => isDecided(state, change),
+      isDecided: (change) => isDecided(state, change) || repeatedIn(state, change).length > 0,
       isCurrent: (change) => isInSettledEpochs(state, change),
       isUnreleased: unreleasedIn(state),
     });

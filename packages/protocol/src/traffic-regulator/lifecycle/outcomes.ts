@@ -59,13 +59,13 @@ function pendingAfter(
 /** It was verified in an earlier window, and this repetition is too late to get the reply. */
 const isExpired = (
   regulator: LifecycleContext,
-  { state, internal }: PendingRequest,
+  { state, internal, record }: PendingRequest,
   outcome: RequestOutcome,
 ): boolean =>
-  state === "checking" &&
   internal === undefined &&
   outcome.kind === "verified" &&
   outcome.admittedAt !== undefined &&
+  (state === "checking" || record.admittedAt - outcome.admittedAt > regulator.settings.windowMs) &&
   isPastWindow(regulator, outcome.admittedAt);
 
 /** Such a request may have had an outcome that nobody remembers any more, so it must not run again. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { checkOneEffect } from "../../checkers/clients/one-effect.ts";
 import { nodeHasher } from "../../hasher.test-support.ts";
-import { planWorld, runSeed } from "../../scenario.ts";
+import { checkWorld, planWorld, runSeed } from "../../scenario.ts";
 import { World } from "../../world.ts";
 import { JOIN_WORLDS, withRetries } from "./joins.ts";
 
@@ -35,3 +35,19 @@ test("a retry of a request from before the snapshot gets the first reply", { tim
   expect(replies.slice(6)).toEqual(replies.slice(0, 6));
   expect([world.counts.snapshotJoins, checkOneEffect(world.observation())]).toEqual([1, []]);
 });
+
+test.each([
+  ["lies", 1],
+  ["is down", 2],
+])(
+  "a retry after many idempotency windows gets 410 while one member lacks history and another %s",
+  (_what, seed) => {
+    const plan = JOIN_WORLDS["joins-forgotten-retries"](planWorld(seed, nodeHasher, "plain"));
+    const world = new World(plan);
+    world.run();
+    expect(checkWorld(plan, world.observation())).toEqual([]);
+    expect(world.clients.at(-1)?.history.map(({ status }) => status)).toEqual([200, 200, 410, 410]);
+    expect([world.counts.snapshotJoins, world.counts["fact:discardServer"]]).toEqual([1, undefined]);
+  },
+  TIMEOUT_MS,
+);

@@ -1,15 +1,19 @@
 /** Worlds in which empty replicas start from a snapshot, and fetch their history afterwards. */
 import { falseSnapshots } from "@redoubt/adversary";
-import type { ServerName } from "@redoubt/shared";
+import { LIMITS, type ServerName } from "@redoubt/shared";
 import type { ClientPlan } from "../../cluster/clients.ts";
 import type { FaultEvent, Stage } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
+import type { Host } from "../../runtime/host.ts";
+import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";
 import { isSettled, isVoting, placementOf, when } from "../placement-watch.ts";
 import { withRetention } from "../retention/horizons.ts";
 
 const NETWORK = { loss: 0.005, duplication: 0.01, reordering: 0.02, delayMs: 0.5 };
 const STEPS = ["writeView", "readSnapshot", "writeSnapshot", "commitSnapshot", "dropHistory", "append", "send"];
+/** The key under which a replica finds the records of a request ID. */
+const REQUEST_ROW = /^\d+r/;
 
 const replica = (number: number): ServerName => `state-replica-${number}`;
 const randomOf = ({ seed }: WorldPlan): SeededRandom => seededRandom(seed).fork("joins");
@@ -119,8 +123,47 @@ export function withRetries(plan: WorldPlan): WorldPlan {
   return { ...world, clients: [...world.clients, repeater] };
 }
 
+/**
+ * A client repeats writes that are too old for the regulator's logs and the masters' memory, while one member lacks
+ * history. A second member is down in the even seeds, and in the others pretends that it has never seen the requests.
+ */
+function withForgottenRetries(plan: WorldPlan): WorldPlan {
+  const [joiner, faulty] = [replica(1), replica(2)];
+  const deposits = [0, 1].map((account) => ({
+    operation: "deposit",
+    input: { account, amount: 1, stamp: `early-${account}` },
+    key: `early-${account}`,
+  }));
+  const repeats = deposits.map((deposit, index) => ({ ...deposit, notBeforeMs: 3_000 + index * 600 }));
+  const jumpMs = (LIMITS.idempotencyWindowsKept + 1) * LIMITS.idempotencyWindowMs;
+  const jumps = [1, 2, 3].map((jump) =>
+    script(1_400 + jump * 300, ({ hosts }) => {
+      for (const host of hosts.values()) host.disturbClock(jump * jumpMs, 0);
+    }),
+  );
+  const safetyPhaseMs = 7_000;
+  const fail = script(2_400, (stage) => {
+    if (plan.seed % 2 === 0) return stage.crash(faulty, safetyPhaseMs, "killed");
+    const { rows } = stage.hosts.get(faulty) as Host;
+    for (const key of rows.rows.keys()) if (REQUEST_ROW.test(key)) rows.delete(key);
+  });
+  const suspend = script(0, (stage) => suspendHistory(stage, safetyPhaseMs));
+  const world = calm(plan, [suspend, wipe(joiner, 800), ...jumps, fail]);
+  const repeater = { name: "repeater-1", operations: 4, attacks: [], script: [...deposits, ...repeats] };
+  return {
+    ...world,
+    shape: { ...world.shape, scrubPeriodMs: 100 * jumpMs },
+    clients: [...world.clients, repeater],
+    faults: { network: CALM, events: world.faults?.events ?? [] },
+    faultyReplicas: new Set([faulty]),
+    safetyPhaseMs,
+    isServedBeforeHealing: true,
+  };
+}
+
 export const JOIN_WORLDS = {
   joins: withJoins,
+  "joins-forgotten-retries": withForgottenRetries,
   "joins-crashes": withCrashes,
   "joins-horizons": underMovingHorizon,
   "joins-in-turn": wipedInTurn,

@@ -223,7 +223,9 @@ export function attestedFollows(
 /** True when members of any cluster name different changes for one attempt. */
 export function isDiverged(votes: ReadonlyMap<ServerName, Vote>): boolean {
   let seen: Digest | undefined;
-  for (const { changeDigest } of votes.values()) {
+  for (const { changeDigest, isEarlier } of votes.values()) {
+    // It was made for another ticket, which a member without history knows nothing about.
+    if (isEarlier) continue;
     if (seen !== undefined && changeDigest !== seen) return true;
     seen = changeDigest;
   }

@@ -53,11 +53,13 @@ test("a disputed survivor of an earlier regulator is aborted only if the masters
   stage.restart();
   pass(stage, 200);
   stage.settle("execution-server-2", undefined, [request]);
-  pass(stage, 7_000, () => stage.answer("state-replica-2", request, { verdict: fails() }));
+  const object = () => stage.answer("state-replica-2", request, { verdict: fails() });
+  stage.answer("state-replica-1", request, { verdict: PASS });
+  pass(stage, 6_000, object);
+  expect(stage.core.neededReplicas).toEqual(["state-replica-3"]);
+  pass(stage, 1_000, object);
   const invalid = stage
     .sentOf("requestEpoch")
     .flatMap(({ message }) => (message.kind === "requestEpoch" ? message.invalid : []));
   expect(invalid[0]).toMatchObject({ digest: changeOf(request), ifUnreleased: true });
-  stage.answer("state-replica-1", request, { verdict: PASS });
-  expect(stage.core.neededReplicas).toEqual(["state-replica-3"]);
 });
