@@ -260,11 +260,12 @@ function databaseCounters(metadata: MasterMetadata, store: MasterStore | undefin
 }
 
 function coreCounters(core: StateMaster): Record<string, number> {
-  const { truncatedThrough, outcomes, objects, isVoter, seats, snapshotProgress } = core.status();
+  const { truncatedThrough, outcomes, lacksOutcomes, objects, isVoter, seats, snapshotProgress } = core.status();
   return {
     decidedThrough: core.decidedThrough,
     truncatedThrough,
     outcomes,
+    lacksOutcomes: Number(lacksOutcomes),
     objects,
     votes: isVoter ? 1 : 0,
     seats: seats.length,

@@ -197,6 +197,7 @@ class StateMasterCore implements StateMaster {
       rowsAfter: this.#rows.after,
       isCopying: this.#rows.isCopying,
       outcomes: outcomes.stored,
+      lacksOutcomes: !outcomes.isComplete,
       objects: heads.size,
     };
   }

@@ -204,6 +204,8 @@ export interface StateMasterStatus {
   /** Approximate progress of the current snapshot transfer. */
   readonly snapshotProgress: { readonly doneBytes: number; readonly totalBytes: number } | undefined;
   readonly outcomes: number;
+  /** An earlier release has dropped some, so new replicas replay the history. */
+  readonly lacksOutcomes: boolean;
   readonly objects: number;
   /** On the primary: decided slots that no majority of databases has. */
   readonly lag: number;

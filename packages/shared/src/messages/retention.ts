@@ -54,8 +54,8 @@ export type RetentionStatusMessage = { readonly kind: "retentionStatus" } & Rete
 export type TakeSnapshotMessage = {
   readonly kind: "takeSnapshot";
   readonly slot: Slot;
-  /** It is for a new replica, and the slot is no mark but the last before an epoch. */
-  readonly forJoin?: true;
+  /** It is for a new replica, and the slot is no mark but the last before an epoch. `ask` starts no work. */
+  readonly forJoin?: "ask" | "write";
 };
 
 /** Member → masters: this snapshot is durable in the journal with this identity. */
@@ -66,7 +66,7 @@ export type SnapshotTakenMessage = SnapshotName & {
   readonly forJoin?: (typeof JOIN_SNAPSHOT_STATES)[number];
 };
 
-export const JOIN_SNAPSHOT_STATES = ["writing", "done", "unable"] as const;
+export const JOIN_SNAPSHOT_STATES = ["ready", "writing", "done", "unable", "lacksHistory"] as const;
 
 /** Replica → replica: asks for a range of a snapshot file. */
 export type FetchSnapshotBytesMessage = {

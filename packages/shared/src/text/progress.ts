@@ -3,6 +3,9 @@ import { formatBytes } from "./bytes.ts";
 import { formatDuration } from "./duration.ts";
 
 const RATE_WINDOW_MS = 60_000;
+/** A rate is measured over this share of the time that is left, so that a change of pace shows before the end. */
+const RATE_WINDOW_SHARE = 0.25;
+const RATE_WINDOW_MIN_MS = 10_000;
 const SAMPLE_MS = 1_000;
 /** A shorter time gives no usable rate. */
 const RATE_MIN_MS = 2_000;
@@ -12,19 +15,29 @@ const WATCH_MS = 3_000;
 /** A server that crashes during its task again and again would otherwise be awaited forever. */
 const SETBACKS_MAX = 5;
 
+interface Sample {
+  readonly left: number;
+  readonly atMs: number;
+}
+
 /** Follows the work that is left, so a task whose total grows as fast as it works makes no progress. */
 export class Countdown {
-  readonly #samples: { readonly left: number; readonly atMs: number }[] = [];
+  readonly #samples: Sample[] = [];
+  #hasBegun = false;
   #least = Number.POSITIVE_INFINITY;
   #advancedAtMs = 0;
 
   /** @param nowMs on a monotonic clock */
   note(left: number, nowMs: number): Pick<TaskProgress, "leftMs" | "isAdvancing"> {
     const samples = this.#samples;
+    // The wait for a task's start says nothing about its rate, so that is measured from its first progress.
+    if (!this.#hasBegun) this.#hasBegun = left < (samples.pop()?.left ?? left);
     if (left < this.#least) [this.#least, this.#advancedAtMs] = [left, nowMs];
     if (nowMs - (samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) >= SAMPLE_MS) samples.push({ left, atMs: nowMs });
     while (nowMs - (samples[1]?.atMs ?? nowMs) >= RATE_WINDOW_MS) samples.shift();
-    const [first = { left, atMs: nowMs }] = samples;
+    const isLongEnough = (since: Sample): boolean =>
+      nowMs - since.atMs >= RATE_WINDOW_MIN_MS && since.left - left >= left * RATE_WINDOW_SHARE;
+    const first = samples.findLast(isLongEnough) ?? samples[0] ?? { left, atMs: nowMs };
     const [gained, spanMs] = [first.left - left, nowMs - first.atMs];
     const isKnown =
       left > 0 && gained > 0 && spanMs >= (gained >= left * RATE_MIN_SHARE ? RATE_MIN_MS : RATE_WINDOW_MS);
@@ -51,7 +64,7 @@ export interface TaskProgress {
   unit: "bytes" | "slots";
   done: number;
   total: number;
-  /** At the rate of the last minute; null if that is unknown. A replica's copy includes the check that follows it. */
+  /** At the rate of the last 10 to 60 s; null if that is unknown. A replica's copy includes the check that follows it. */
   leftMs: number | null;
   /** It has come closer to its end within the last minute. */
   isAdvancing: boolean;

@@ -82,6 +82,7 @@ export function retentionFor(
 export const diskCounts = ({ disk, gatherer }: Host): [kind: string, times: number][] => [
   ["recordsRepaired", disk.repairs],
   ["snapshotsRepaired", disk.shelf.repairs],
+  ["snapshotsBuilt", disk.shelf.built.length],
   ["snapshotJoins", disk.shelf.joins],
   ["historiesGathered", gatherer?.completed ?? 0],
 ];

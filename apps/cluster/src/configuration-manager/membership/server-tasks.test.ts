@@ -100,13 +100,13 @@ describe("a replica that joins from a snapshot", () => {
   });
 
   test("then fetches its history, unless it is temporary", () => {
-    const tasks = new ServerTasks(() => []);
-    const lacking = { lacksHistoryThrough: 70, appliedThrough: 90 };
-    expect(tasks.progressOf(viewOf({ ...lacking, historyFetchedThrough: 20 }), 0)).toMatchObject({
+    const lacking = { lacksHistoryThrough: 70, historyBytes: 5 };
+    const tasks = new ServerTasks(() => [viewOf({ historyBytes: 900 }), viewOf(lacking), viewOf(lacking)]);
+    expect(tasks.progressOf(viewOf({ ...lacking, historyFetchedBytes: 200 }), 0)).toMatchObject({
       task: "history",
-      unit: "slots",
-      done: 20,
-      total: 90,
+      unit: "bytes",
+      done: 200,
+      total: 900,
     });
     expect(tasks.progressOf(viewOf(lacking), 0)).toBeUndefined();
   });

@@ -24,7 +24,7 @@ interface Reading extends Pick<TaskProgress, "task" | "done" | "total"> {
 }
 
 /** What a new replica must copy from this one. */
-export const replicaBytes = ({ storedBytes = 0, historyBytes = storedBytes, snapshotBytes = 0 }: Counters): number =>
+const replicaBytes = ({ storedBytes = 0, historyBytes = storedBytes, snapshotBytes = 0 }: Counters): number =>
   historyBytes + snapshotBytes;
 
 /** The median over the servers that are in sync, because a replica may lie. */
@@ -69,9 +69,13 @@ function joinOf(counters: Counters, replicas: readonly TaskView[]): Reading | un
   return { task: "copy", done: Math.round(share * total), total, left: Math.round(1e9 * (1 - share)), slot: -1 };
 }
 
-/** A temporary replica reports no progress, because it fetches nothing. */
-const historyOf = ({ historyFetchedThrough: done, appliedThrough: total = 0 }: Counters): Reading | undefined =>
-  done === undefined ? undefined : { task: "history", done, total };
+/** The size of all history, according to the replicas that hold it. */
+export const historySize = (replicas: readonly TaskView[]): number | undefined =>
+  typical(replicas, (counters) => (counters.lacksHistoryThrough ? undefined : replicaBytes(counters)));
+
+/** In bytes, because one slot of a bulk load takes as long as a thousand others. A temporary replica fetches nothing. */
+const historyOf = ({ historyFetchedBytes: done }: Counters, replicas: () => readonly TaskView[]): Reading | undefined =>
+  done === undefined ? undefined : { task: "history", done, total: historySize(replicas()) ?? done };
 
 function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading | undefined {
   const { component, state, report, health, unready } = view;
@@ -82,10 +86,10 @@ function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading
   const { snapshotDoneBytes: done = 0, snapshotTotalBytes: total = 0, snapshotSlot: slot } = health.counters;
   if (component === "state-replica") {
     if (unready === undefined)
-      return done < total ? { task: "snapshot", done, total, slot } : historyOf(health.counters);
+      return done < total ? { task: "snapshot", done, total, slot } : historyOf(health.counters, replicas);
     const join = joinOf(health.counters, replicas());
     if (join) return join;
-    const ofMembers = typical(replicas(), replicaBytes);
+    const ofMembers = historySize(replicas());
     const horizon = typical(replicas(), ({ horizonSlot }) => horizonSlot) ?? 0;
     return ofMembers ? copyOf(health.counters, ofMembers, horizon) : undefined;
   }
@@ -149,7 +153,7 @@ export class ServerTasks {
     const name = `${view.report?.incarnation} ${task === "check" ? "copy" : task} ${reading.slot} ${copies}`;
     const run = continueRun(this.#runs.get(view), name, reading);
     this.#runs.set(view, run);
-    const unit = task === "database" || task === "history" ? "slots" : "bytes";
+    const unit = task === "database" ? "slots" : "bytes";
     const { leftMs, isAdvancing } = run.countdown.note(reading.left ?? (run.goal ?? total) - done, nowMs);
     return { server: view.server, task, unit, done, total, leftMs, isAdvancing: isAdvancing && copies <= COPIES_MAX };
   }

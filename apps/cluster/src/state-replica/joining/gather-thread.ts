@@ -2,7 +2,7 @@
  * The thread that gathers a joined replica's history. One run either replays the stream up to the snapshot's slot, or, once
  * that is done, appends the replica's later records and applies them. It may be terminated at any time.
  */
-import { cpus, setPriority } from "node:os";
+import { cpus } from "node:os";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
 import type { ContractJson } from "@redoubt/application/internal";
@@ -16,13 +16,12 @@ import {
   type StateReplicaEffect,
   type StateReplicaInput,
 } from "@redoubt/protocol";
-import type { Component, ServerName, Slot, ToStateReplica } from "@redoubt/shared";
+import type { Component, ServerName, ToStateReplica } from "@redoubt/shared";
 import { pino } from "pino";
 import { ConfidentialTexts } from "../../acceptance-test-server/confidential-texts.ts";
 import { type JournalExtent, openJournal } from "../../adapters/journal/index.ts";
 import { DiskStore, isShortage } from "../../adapters/store/disk-store.ts";
 import { STORE_FOLDER } from "../../adapters/store/store-folder.ts";
-import { tryOr } from "../../adapters/try-or.ts";
 import { createApplicationPort } from "../../applications/application-port.ts";
 import { Driver } from "../../runtime/driver.ts";
 import { createHasher } from "../../runtime/hasher.ts";
@@ -35,7 +34,6 @@ import { replicaCheckpoints } from "../replica-checkpoints.ts";
 import { appendLater, CorruptRecordError, readNote, writeNote } from "./gathered-journal.ts";
 
 const PROGRESS_MS = 500;
-const LOW_PRIORITY = 10;
 
 export interface GatherOrder {
   readonly folder: string;
@@ -62,7 +60,7 @@ export type GatherResult =
   /** `isSound`: the cause lies outside of what has been gathered. */
   | { readonly kind: "failed"; readonly reason: string; readonly isSound: boolean };
 
-export type FromGatherer = SendEffect | { readonly kind: "progress"; readonly slot: Slot } | GatherResult;
+export type FromGatherer = SendEffect | { readonly kind: "progress"; readonly bytes: number } | GatherResult;
 
 const report = (message: FromGatherer): void => parentPort?.postMessage(message);
 
@@ -113,30 +111,37 @@ async function open(order: GatherOrder, send: (effect: SendEffect) => void) {
     onPressure(isHigh) {
       state.isBehind = isHigh;
     },
-    onReplayed: () => report({ kind: "progress", slot: core.appliedThrough }),
     onStepped: () => history.stepped(core),
     checkpoints: { ...replicaCheckpoints(digest, confidential, log), store },
   });
   await driver.start();
+  const reportProgress = (): void => {
+    const { historyBytes = 0, snapshotBytes = 0, snapshotFetchedBytes = 0 } = history.counters(core);
+    report({ kind: "progress", bytes: historyBytes + Math.max(snapshotBytes, snapshotFetchedBytes) });
+  };
+  reportProgress();
   const close = async (): Promise<void> => {
     await driver.stop();
     await history.close();
     await store.close();
     await journal.close();
   };
-  return { core, driver, journal, state, close };
+  return { core, driver, journal, state, reportProgress, close };
 }
 
-/** A rest blocks the thread, so that the core does not take it for a peer's silence. */
+/**
+ * Only these rests make the fetch give way, because a low priority guarantees it no CPU time at all. A rest blocks the
+ * thread, so that the core does not take it for a peer's silence. Waiting for a peer is no work, and earns no rest.
+ */
 const blockingRests = (): SpareCpu =>
   new SpareCpu(undefined, {
     cpus,
-    now: () => performance.now(),
+    now: () => performance.eventLoopUtilization().active,
     pause: async (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
   });
 
 async function gather(order: GatherOrder): Promise<void> {
-  const { core, driver, journal, state, close } = await open(order, report);
+  const { core, driver, journal, state, reportProgress, close } = await open(order, report);
   const spare = blockingRests();
   parentPort?.on("message", (input: ToGatherer) => {
     if (input.kind === "masters") driver.input(input);
@@ -150,15 +155,13 @@ async function gather(order: GatherOrder): Promise<void> {
   });
   while (core.appliedThrough < order.missing.through) {
     await new Promise((resolve) => setTimeout(resolve, PROGRESS_MS));
-    report({ kind: "progress", slot: core.appliedThrough });
+    reportProgress();
   }
   await close();
   writeNote(order.folder, order.missing, journal.records);
 }
 
 async function run(order: GatherOrder): Promise<GatherResult> {
-  // On Linux, a priority belongs to the thread.
-  if (process.platform === "linux") tryOr(() => setPriority(LOW_PRIORITY), undefined);
   if (readNote(order.folder)?.records === undefined) {
     await gather(order);
     return { kind: "ended" };

@@ -3,7 +3,7 @@ import { statfsSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { concernsGatherer, type MissingHistory, isSentForGatherer } from "@redoubt/protocol";
-import type { AnyMessage, Component, ServerName, Slot } from "@redoubt/shared";
+import type { AnyMessage, Component, ServerName } from "@redoubt/shared";
 import { confidentialDigests, mergedContract } from "../../acceptance-test-server/acceptance-testing.ts";
 import { tryOr } from "../../adapters/try-or.ts";
 import { memoryBudgetOf } from "../../runtime/configuration/memory-budgets.ts";
@@ -38,7 +38,9 @@ export class HistoryGathering {
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
   #thread: Worker | undefined;
-  #slot: Slot = 0;
+  #fetchedBytes = 0;
+  /** How fast this process joined, for the estimates of later joins. */
+  #join: Record<string, number> = {};
   #failures = 0;
   #hasWaited = false;
 
@@ -68,8 +70,9 @@ export class HistoryGathering {
   /** For health reports. */
   counters(): Record<string, number> {
     const through = this.#missing?.through;
-    if (through === undefined) return { lacksHistoryThrough: 0 };
-    return { lacksHistoryThrough: through, ...(!this.#isTemporary && { historyFetchedThrough: this.#slot }) };
+    if (through === undefined) return { ...this.#join, lacksHistoryThrough: 0 };
+    const progress = !this.#isTemporary && { historyFetchedBytes: this.#fetchedBytes };
+    return { ...this.#join, lacksHistoryThrough: through, ...progress };
   }
 
   received(component: Component, server: ServerName, message: AnyMessage, frame: Uint8Array | undefined): void {
@@ -109,6 +112,8 @@ export class HistoryGathering {
   async #advance(missing: MissingHistory): Promise<number> {
     if (!this.#hasWaited) {
       this.#hasWaited = true;
+      const { transfer, memory } = this.#parts.replica().core;
+      if (transfer.gatheredInMs) this.#join = { joinedObjects: memory.objects, joinedInMs: transfer.gatheredInMs };
       return HEAD_START_MS;
     }
     const order = await this.#orderFor(missing);
@@ -130,7 +135,7 @@ export class HistoryGathering {
 
   #startOver(): void {
     this.#failures = 0;
-    this.#slot = 0;
+    this.#fetchedBytes = 0;
     removeFolder(this.#folder);
   }
 
@@ -172,7 +177,7 @@ export class HistoryGathering {
       if (!this.#mayRun || nameOf(this.#missing) !== nameOf(order.missing)) void thread.terminate();
     }, POLL_MS);
     thread.on("message", (message: FromGatherer) => {
-      if (message.kind === "progress") this.#slot = Math.max(this.#slot, message.slot);
+      if (message.kind === "progress") this.#fetchedBytes = Math.max(this.#fetchedBytes, message.bytes);
       else if (message.kind === "send") {
         if (isSentForGatherer(message.message)) this.#parts.basis.server.send(message.to, message.message);
       } else {

@@ -1,7 +1,7 @@
 /**
- * Starts empty replicas from a snapshot of recent state (docs/internals/protocol.md §10). It has the members write one, and offers it once
- * t+1 of them report the same. Only members that hold all history answer, and only those that stay in the group count, so
- * every join leaves t+1 replicas with all history. Without such a quorum, the replica replays the stream.
+ * Starts empty replicas from a snapshot of recent state (docs/internals/protocol.md §10). Once t+1 members are ready, it
+ * has them write one, and offers it when t+1 report the same. Only members that hold all history and stay in the group
+ * count, so every join leaves t+1 replicas with all history. Without such a quorum, the replica replays the stream.
  */
 import type { JoinOffer, ServerName, Slot, SnapshotName, SnapshotTakenMessage } from "@redoubt/shared";
 import { weakQuorum } from "../../quorum.ts";
@@ -38,6 +38,8 @@ interface Attempt {
   readonly slot: Slot;
   readonly since: number;
   readonly reports: Map<ServerName, { readonly report: SnapshotTakenMessage; readonly at: number }>;
+  /** Set once enough members are ready. Until then none writes, because its work could not be used. */
+  isWriting: boolean;
   askedAt: number;
   deadline: number;
   agreed: SnapshotName | undefined;
@@ -144,7 +146,7 @@ export class JoinDriver {
     const slot = terms.epoch - 1;
     if (slot > this.#failedThrough && !state.retention?.marks.some((mark) => mark.slot === slot)) {
       const [askedAt, deadline] = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
-      return { slot, since: now, reports: new Map(), askedAt, deadline, agreed: undefined };
+      return { slot, since: now, reports: new Map(), isWriting: false, askedAt, deadline, agreed: undefined };
     }
     if (!state.openEpochs.has(terms.epoch) && this.#mayReopen()) this.#requests.reopen(terms);
     return undefined;
@@ -176,10 +178,14 @@ export class JoinDriver {
     const { slot, since, reports } = attempt;
     const witnesses = members.filter((member) => wanted.members.includes(member));
     const quorum = weakQuorum(Math.max(faultsTolerated, wanted.faultsTolerated));
-    if (now >= attempt.askedAt + ASK_AGAIN_MS) {
+    const inState = (...states: readonly SnapshotTakenMessage["forJoin"][]): number =>
+      witnesses.filter((member) => states.includes(this.#reportOf(member)?.forJoin)).length;
+    const begins = !attempt.isWriting && inState("ready", "writing", "done") >= quorum;
+    attempt.isWriting ||= begins;
+    if (begins || now >= attempt.askedAt + ASK_AGAIN_MS) {
       attempt.askedAt = now;
-      for (const member of witnesses)
-        this.#context.send("state-replica", member, { kind: "takeSnapshot", slot, forJoin: true });
+      const forJoin = attempt.isWriting ? "write" : "ask";
+      for (const member of witnesses) this.#context.send("state-replica", member, { kind: "takeSnapshot", slot, forJoin });
     }
     const votesFor = (snapshot: SnapshotName): number =>
       this.#vouching(snapshot).filter((member) => witnesses.includes(member)).length;
@@ -187,14 +193,14 @@ export class JoinDriver {
       .map(({ report }) => report)
       .sort((one, other) => votesFor(other) - votesFor(one));
     const votes = best ? votesFor(best) : 0;
-    const isAwaited = (member: ServerName): boolean =>
-      reports.has(member) ? this.#reportOf(member)?.forJoin === "writing" : now <= since + this.#limits.patienceMs;
-    const awaited = witnesses.filter(isAwaited).length;
+    const silent = now <= since + this.#limits.patienceMs ? witnesses.filter((member) => !reports.has(member)) : [];
+    const awaited = inState("ready", "writing") + silent.length;
     if (votes > 0 && awaited <= faultsTolerated)
       attempt.deadline = Math.min(attempt.deadline, now + this.#limits.patienceMs + STRAGGLER_FACTOR * (now - since));
     attempt.agreed = best && votes >= quorum ? nameOf(best) : undefined;
     const isHopeless = !attempt.agreed && (votes + awaited < quorum || now > attempt.deadline);
-    if (isHopeless || slot <= (state.retention?.horizon?.slot ?? -1)) this.#giveUp(attempt, witnesses.length < quorum);
+    const isFinal = witnesses.length - inState("lacksHistory") < quorum;
+    if (isHopeless || slot <= (state.retention?.horizon?.slot ?? -1)) this.#giveUp(attempt, isFinal);
     else if (attempt.agreed && !hasEndedEpochsThrough(state, slot) && this.#mayReopen())
       this.#requests.endThrough(slot);
   }

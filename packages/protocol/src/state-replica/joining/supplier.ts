@@ -1,6 +1,7 @@
 /**
  * A member's side of another replica's join (docs/internals/protocol.md §10). Before it applies an epoch that wants a new replica, it
- * opens a view of its store, which costs little. If the primary master then asks, it writes that view to a snapshot file.
+ * opens a view of its store, which costs little. If the primary master finds enough members ready, it writes that view to
+ * a snapshot file.
  */
 import { type ServerName, type Slot, type SlotDecisions, type SnapshotName, ZERO_DIGEST } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
@@ -13,7 +14,7 @@ const VIEWS_MAX = 4;
 
 interface Supply {
   readonly plan: StateSnapshotPlan;
-  state: "viewed" | "writing" | SnapshotName;
+  state: "ready" | "writing" | SnapshotName;
   askedAt: number;
 }
 
@@ -38,32 +39,29 @@ export class Supplier {
     const slot = next - 1;
     if (!isNeeded || !openView || !store.clusters.keepsEverything || store.lacksHistory) return;
     if (horizon.marks.has(slot) || slot === store.snapshot?.base.horizon.slot) return;
-    const unused = [...this.#supplies].filter(([, { state }]) => state === "viewed");
+    const unused = [...this.#supplies].filter(([, { state }]) => state === "ready");
     for (const [old] of unused.slice(0, 1 - VIEWS_MAX)) this.#drop(step, old);
     const plan = { slot, heads: store.clusters.heads(), prefix: store.objects.verified.objectPrefix };
     openView(slot, plan.prefix);
-    this.#supplies.set(slot, { plan, state: "viewed", askedAt: step.now });
+    this.#supplies.set(slot, { plan, state: "ready", askedAt: step.now });
   }
 
-  asked({ journal, stream, store }: Replica, step: Step, master: ServerName, slot: Slot): void {
+  asked({ journal, stream, store }: Replica, step: Step, master: ServerName, slot: Slot, order: "ask" | "write"): void {
     const supply = this.#supplies.get(slot);
-    if (supply?.state === "viewed") {
+    if (supply?.state === "ready" && order === "write") {
+      // The primary follows one snapshot at a time, so nobody waits for an earlier one.
+      for (const [other, { state }] of this.#supplies) if (state === "writing") this.#drop(step, other);
       supply.state = "writing";
       put(step, { kind: "writeView", plan: supply.plan });
     }
     if (supply) supply.askedAt = step.now;
-    const state = supply?.state;
-    const isComing = state === "writing" || (stream.appliedThrough <= slot && !store.lacksHistory);
+    const state = supply?.state ?? (store.lacksHistory ? "lacksHistory" : "unable");
+    // It opens the view when it has caught up.
+    if (state === "unable" && stream.appliedThrough <= slot) return;
     const report =
       typeof state === "object"
         ? ({ ...state, forJoin: "done" } as const)
-        : ({
-            slot,
-            digest: ZERO_DIGEST,
-            bytes: 0,
-            manifestBytes: 0,
-            forJoin: isComing ? "writing" : "unable",
-          } as const);
+        : { slot, digest: ZERO_DIGEST, bytes: 0, manifestBytes: 0, forJoin: state };
     put(step, send("state-master", master, { kind: "snapshotTaken", identity: journal.identity, ...report }));
   }
 
@@ -73,7 +71,7 @@ export class Supplier {
     if (!supply) return;
     if (snapshot) supply.state = snapshot;
     else this.#drop(step, slot);
-    if (replica.stream.primary !== "") this.asked(replica, step, replica.stream.primary, slot);
+    if (replica.stream.primary !== "") this.asked(replica, step, replica.stream.primary, slot, "ask");
   }
 
   /** What the horizon has passed holds values that must be erased. */

@@ -78,7 +78,7 @@ test("a server is starting for as long as its replay advances, and opens an inci
   run(900, replayed);
   expect([registry.server(THIRD)?.state, incidents()]).toEqual(["starting", []]);
   expect(lines()).toEqual([
-    expect.stringMatching(/replaying its journal: 900.0 MiB of 1000.0 MiB, about 1 m (39|4.) s left$/),
+    expect.stringMatching(/replaying its journal: 900.0 MiB of 1000.0 MiB, about 1 m (3[89]|4.) s left$/),
   ]);
   run(700, () => replayed(900));
   expect(registry.server(THIRD)?.state).toBe("down");
@@ -192,5 +192,7 @@ describe("the plan for five replicas", () => {
   test("follows the objects instead of the history if the members can write a snapshot", () => {
     const counters = { ...MEMBER, objects: 420_000, lacksHistoryThrough: 0 };
     expect(planWith(9_000, counters, nodes, counters).copyMs).toBe(35_000);
+    const measured = { ...counters, joinedObjects: 100_000, joinedInMs: 2_000 };
+    expect(planWith(9_000, measured, nodes, counters).copyMs).toBe(8_400);
   });
 });

@@ -9,7 +9,7 @@ import {
 } from "@redoubt/protocol";
 import { formatBytes } from "@redoubt/shared";
 import type { BaseParts } from "../../links/base-parts.ts";
-import { replicaBytes, typical } from "../../membership/server-tasks.ts";
+import { historySize, typical } from "../../membership/server-tasks.ts";
 import { holdsHistory } from "../../membership/history-holders.ts";
 import type { DegreePlan, DiskNeed } from "./types.ts";
 
@@ -17,11 +17,12 @@ import type { DegreePlan, DiskNeed } from "./types.ts";
 const COPY_BYTES_PER_SECOND = 2_500_000;
 /** Heads and outcomes, from the request for a snapshot until it is installed. */
 const MASTER_ROWS_PER_SECOND = 50_000;
-/** From the request for a snapshot until a replica has loaded it. Both rates lie between those of slow and fast cores. */
+/** From the request for a snapshot until a replica has loaded it, unless a join in this cluster has been measured. */
 const JOIN_OBJECTS_PER_SECOND = 12_000;
 const NEW_DATABASE_MS = 1_500;
 /** The time of a smaller transfer is mostly that of the start and the admission. */
 const MEASURED_BYTES_MIN = 64_000_000;
+const MEASURED_OBJECTS_MIN = 50_000;
 /** Disk space that a degree change must leave free. @limit Administration */
 const DISK_RESERVE_BYTES = 128 * 1024 * 1024;
 
@@ -33,7 +34,7 @@ export interface CopyEstimate extends Pick<DegreePlan, "bytesToCopy" | "disks"> 
 
 /** For one server. Journals are counted before compression. */
 function sizesOf({ registry }: EstimateParts, component: ServerComponent): { copied: number; stored: number } {
-  const history = typical(registry.of("state-replica"), replicaBytes) ?? 0;
+  const history = historySize(registry.of("state-replica")) ?? 0;
   const files =
     typical(
       registry.of(component),
@@ -51,6 +52,11 @@ function bytesPerSecond({ cluster, registry }: EstimateParts, component: ServerC
   return Math.max(1, Math.min(limit, measured ?? COPY_BYTES_PER_SECOND));
 }
 
+const joinedObjectsPerSecond = ({ registry }: EstimateParts): number =>
+  typical(registry.of("state-replica"), ({ joinedObjects = 0, joinedInMs = 0 }) =>
+    joinedObjects >= MEASURED_OBJECTS_MIN && joinedInMs > 0 ? (1_000 * joinedObjects) / joinedInMs : undefined,
+  ) ?? JOIN_OBJECTS_PER_SECOND;
+
 /** A master counts once it has the state and an open database, which is filled afterwards. */
 function msUntilVote({ registry }: EstimateParts): number {
   const rows = typical(registry.of("state-master"), ({ objects = 0, outcomes = 0 }) => objects + outcomes) ?? 0;
@@ -65,6 +71,7 @@ function joinsFromSnapshot({ registry }: EstimateParts, size: number): boolean {
   const witnesses = replicas.filter(
     (view) => holdsHistory(view) && view.health?.counters.lacksHistoryThrough === 0,
   );
+  if (typical(registry.of("state-master"), ({ lacksOutcomes }) => lacksOutcomes)) return false;
   return (objects >= JOIN_LIMITS.objectsMin || slots >= JOIN_LIMITS.slotsMin) && witnesses.length >= majority(size);
 }
 
@@ -73,7 +80,7 @@ function msUntilAdmitted(parts: EstimateParts, sizes: readonly number[], history
   const objects = typical(parts.registry.of("state-replica"), (counters) => counters.objects) ?? 0;
   const secondsFor = (size: number): number =>
     joinsFromSnapshot(parts, size)
-      ? objects / JOIN_OBJECTS_PER_SECOND
+      ? objects / joinedObjectsPerSecond(parts)
       : historyBytes / bytesPerSecond(parts, "state-replica");
   return 1_000 * sizes.reduce((sum, size) => sum + secondsFor(size), 0);
 }
