@@ -44,7 +44,7 @@ export const LIMITS = {
   /** Idempotency window: how long after admission a retry returns the stored reply. @limit Retention */
   idempotencyWindowMs: 24 * 60 * 60 * 1000,
   /**
-   * Idempotency windows for which request IDs are kept. After the first, a retry gets 410 `key-expired`.
+   * Idempotency windows for which request IDs are indexed in memory. After the first, a retry gets 410 `key-expired`.
    * @limit Retention
    */
   idempotencyWindowsKept: 7,

@@ -74,7 +74,9 @@ describe("outcomes of request ids", () => {
     const numbers = Array.from({ length: 650 }, (_, number) => number);
     const expectFrom = (horizon: number): void => {
       const found = numbers.map((number) => table.get(digest(number)) ?? table.getOld(digest(number)));
-      expect(found).toEqual(numbers.map((number) => (number < horizon ? undefined : { ...verified(number), admittedAt: 5 })));
+      expect(found).toEqual(
+        numbers.map((number) => (number < horizon ? undefined : { ...verified(number), admittedAt: 5 })),
+      );
     };
     for (const number of numbers) table.set(digest(number), { ...verified(number), admittedAt: 5 });
     table.age(6);

@@ -298,7 +298,9 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   changes: (replica, step, from, message) => receiveChanges(replica, step, from, message.batches),
   parents: (replica, _step, from, message) => replica.scrub.repairs.offerParents(from, message),
   takeSnapshot: (replica, step, from, { slot, forJoin }) =>
-    forJoin ? replica.supplier.asked(replica, step, from, slot, forJoin) : replica.horizon.take(replica, step, from, slot),
+    forJoin
+      ? replica.supplier.asked(replica, step, from, slot, forJoin)
+      : replica.horizon.take(replica, step, from, slot),
   fetchSnapshotBytes: (replica, step, from, message) => replica.files.serve(step, from, message),
   snapshotBytes: ({ horizon, joiner }, step, from, message) => {
     horizon.received(step, from, message);

@@ -74,7 +74,10 @@ export const historySize = (replicas: readonly TaskView[]): number | undefined =
   typical(replicas, (counters) => (counters.lacksHistoryThrough ? undefined : replicaBytes(counters)));
 
 /** In bytes, because one slot of a bulk load takes as long as a thousand others. A temporary replica fetches nothing. */
-const historyOf = ({ historyFetchedBytes: done }: Counters, replicas: () => readonly TaskView[]): Reading | undefined =>
+const historyOf = (
+  { historyFetchedBytes: done }: Counters,
+  replicas: () => readonly TaskView[],
+): Reading | undefined =>
   done === undefined ? undefined : { task: "history", done, total: historySize(replicas()) ?? done };
 
 function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading | undefined {

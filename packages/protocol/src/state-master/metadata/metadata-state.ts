@@ -3,8 +3,8 @@
  * every request ID, and the current primaries. Only `applyCommand` (`metadata.ts`) changes it, identically on every
  * master.
  *
- * Its size is bounded by the number of objects and the idempotency window. An outcome expires seven windows after its
- * request was admitted. The time comes from the newest verified ticket, never from a master's clock.
+ * Its memory is bounded by the number of objects and the idempotency window. An outcome becomes old seven windows after
+ * its request was admitted. The time comes from the newest verified ticket, never from a master's clock.
  */
 import {
   type ChangeName,

@@ -8,7 +8,15 @@
  * Each old ID gets a row that points into the log. Masters write those rows at their own pace, and one that was upgraded
  * lacks what its former release had dropped. So only a primary may consult old outcomes, before it proposes or answers.
  */
-import { ByteReader, ByteWriter, DIGEST_BYTES, LIMITS, putDigest, type RequestId, type RequestOutcome } from "@redoubt/shared";
+import {
+  ByteReader,
+  ByteWriter,
+  DIGEST_BYTES,
+  LIMITS,
+  putDigest,
+  type RequestId,
+  type RequestOutcome,
+} from "@redoubt/shared";
 import { isDigestAt, readDigest } from "./packed-digests.ts";
 import { PagedLog } from "../../store/paged-log.ts";
 import { TABLES, type TableSpace } from "./table-space.ts";
@@ -315,6 +323,8 @@ export class OutcomeTable {
     this.#old = { first: recent, indexed: recent, horizon: 0, lost: recent, ...old };
     const { generationMax } = this.#limits;
     for (let first = this.#old.indexed; first < recent; first += generationMax)
-      this.#unindexed.push(withIndex({ startedAt: 0, newestAt: 0, first, count: Math.min(generationMax, recent - first) }));
+      this.#unindexed.push(
+        withIndex({ startedAt: 0, newestAt: 0, first, count: Math.min(generationMax, recent - first) }),
+      );
   }
 }

@@ -185,7 +185,8 @@ export class JoinDriver {
     if (begins || now >= attempt.askedAt + ASK_AGAIN_MS) {
       attempt.askedAt = now;
       const forJoin = attempt.isWriting ? "write" : "ask";
-      for (const member of witnesses) this.#context.send("state-replica", member, { kind: "takeSnapshot", slot, forJoin });
+      for (const member of witnesses)
+        this.#context.send("state-replica", member, { kind: "takeSnapshot", slot, forJoin });
     }
     const votesFor = (snapshot: SnapshotName): number =>
       this.#vouching(snapshot).filter((member) => witnesses.includes(member)).length;

@@ -50,7 +50,7 @@ export class Supplier {
     const supply = this.#supplies.get(slot);
     if (supply?.state === "ready" && order === "write") {
       // The primary follows one snapshot at a time, so nobody waits for an earlier one.
-      for (const [other, { state }] of this.#supplies) if (state === "writing") this.#drop(step, other);
+      for (const [other, { state }] of this.#supplies) if (other < slot && state === "writing") this.#drop(step, other);
       supply.state = "writing";
       put(step, { kind: "writeView", plan: supply.plan });
     }
@@ -61,7 +61,7 @@ export class Supplier {
     const report =
       typeof state === "object"
         ? ({ ...state, forJoin: "done" } as const)
-        : { slot, digest: ZERO_DIGEST, bytes: 0, manifestBytes: 0, forJoin: state };
+        : ({ slot, digest: ZERO_DIGEST, bytes: 0, manifestBytes: 0, forJoin: state } as const);
     put(step, send("state-master", master, { kind: "snapshotTaken", identity: journal.identity, ...report }));
   }
 

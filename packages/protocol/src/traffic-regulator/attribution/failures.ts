@@ -214,7 +214,7 @@ function onRaceLost(
   detail: string,
 ): void {
   if (request.isFenced) {
-    // The request was closed earlier, and the masters have forgotten that.
+    // The request was closed earlier, and this regulator has forgotten that.
     request.disposition = "condemn";
     request.blamed = false;
   } else if (!attempt.sawOutage && ++request.softFailures > SOFT_FAILURES_MAX) {

@@ -1,6 +1,6 @@
 /**
- * Requests whose outcome the masters have forgotten (docs/internals/protocol.md §7). Such a request is dispatched again, and the members, who
- * keep every request id up to the retention horizon, refuse its change. The execution server only followed its ticket, so it is not at fault.
+ * Requests that the regulator has forgotten (docs/internals/protocol.md §7). Such a request is dispatched again, and the
+ * members that hold all history refuse its change. The execution server only followed its ticket, so it is not at fault.
  */
 import type { RefusalReportMessage, ServerName } from "@redoubt/shared";
 import { weakQuorum } from "../../quorum.ts";

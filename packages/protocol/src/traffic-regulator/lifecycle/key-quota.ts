@@ -1,6 +1,6 @@
 /**
  * Counts each client's admitted requests within the idempotency window, in 24 buckets. The cluster keeps every request
- * ID on disk for seven windows, so this quota limits a client's disk use (docs/internals/protocol.md §7).
+ * ID on disk up to the horizon, so this quota limits a client's disk use (docs/internals/protocol.md §7).
  */
 import { isEndUser, trimOldest } from "@redoubt/shared";
 

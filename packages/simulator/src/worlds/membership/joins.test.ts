@@ -21,7 +21,9 @@ test.each([
   TIMEOUT_MS,
 );
 
-test("while one of three replicas lacks history, the next one replays it, and nobody writes a snapshot for it", { timeout: TIMEOUT_MS }, () => {
+test("while one of three replicas lacks history, the next one replays it, and nobody writes a snapshot for it", {
+  timeout: TIMEOUT_MS,
+}, () => {
   const { violations, faults } = runSeed(2, nodeHasher, { alter: JOIN_WORLDS["joins-in-turn"] });
   expect(violations).toEqual([]);
   expect(faults).toMatchObject({ wipes: 3, snapshotsBuilt: 2, snapshotJoins: 1, historiesGathered: 1 });

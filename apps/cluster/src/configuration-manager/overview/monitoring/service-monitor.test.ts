@@ -146,11 +146,14 @@ describe("an outage", () => {
     expect(cluster.run(6).log).toEqual([`critical Outage: ${title}`]);
   });
 
-  test.each([{ belowQuorum: 1 }, { stalledMs: 5_000 }])("names the replica that is needed, with %j", async (counters) => {
-    const health = { role: "primary", counters, operations: { neededReplicas: ["state-replica-2"] } };
-    const cluster = (await healthy()).set(["traffic-regulator-1"], { health }).run(6);
-    expect(cluster.monitor.check().problems).toEqual([expect.stringContaining("without state-replica-2: start or")]);
-  });
+  test.each([{ belowQuorum: 1 }, { stalledMs: 5_000 }])(
+    "names the replica that is needed, with %j",
+    async (counters) => {
+      const health = { role: "primary", counters, operations: { neededReplicas: ["state-replica-2"] } };
+      const cluster = (await healthy()).set(["traffic-regulator-1"], { health }).run(6);
+      expect(cluster.monitor.check().problems).toEqual([expect.stringContaining("without state-replica-2: start or")]);
+    },
+  );
 
   test.each([
     [20, ["critical Outage: requests are failing"]],
