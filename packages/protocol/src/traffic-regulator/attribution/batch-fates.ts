@@ -14,6 +14,7 @@ export class BatchFates {
   readonly #released = new RecentKeys<Digest>(BATCHES_MAX);
   readonly #maybeReleased = new RecentKeys<Digest>(BATCHES_MAX);
   readonly #invalidated = new RecentKeys<Digest>(BATCHES_MAX);
+  readonly #heldBack = new RecentKeys<Digest>(BATCHES_MAX);
   readonly #batchOf = new Map<RequestId, Digest>();
   readonly #requests = new Queue<RequestId>();
 
@@ -45,9 +46,20 @@ export class BatchFates {
 
   /** Returns false, and records nothing, if a reply of the batch has been released. */
   invalidate(digest: Digest): boolean {
-    if (this.isReleased(digest)) return false;
+    if (!this.holdBack(digest)) return false;
     this.#invalidated.add(digest);
     return true;
+  }
+
+  /** Like {@link invalidate}, for an abort that the masters may refuse. The batch does not count as failed. */
+  holdBack(digest: Digest): boolean {
+    if (this.isReleased(digest)) return false;
+    this.#heldBack.add(digest);
+    return true;
+  }
+
+  isHeldBack(digest: Digest): boolean {
+    return this.#heldBack.has(digest);
   }
 
   isInvalidated(digest: Digest): boolean {

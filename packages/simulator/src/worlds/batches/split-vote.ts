@@ -4,6 +4,7 @@
  * gives the regulator no verdict at all.
  */
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
+import type { Stage } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";
 import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";
@@ -41,7 +42,8 @@ export const withheldVote = (usual: WorldPlan): WorldPlan => ({
 /** The regulator fails over during the dispute. The faulty member goes on, so the service must return without its verdict. */
 export function withheldAcrossFailover(usual: WorldPlan): WorldPlan {
   const atMs = seededRandom(usual.seed).fork("failover").between(1_800, 5_000);
-  return { ...failingOver(withheldVote(usual), atMs), safetyPhaseMs: atMs + 12_000, isServedBeforeHealing: true };
+  const plan = withScripts(withheldVote(usual), [atMs, ({ takeOver }) => takeOver("killed")]);
+  return { ...plan, safetyPhaseMs: atMs + 12_000, isServedBeforeHealing: true };
 }
 
 /**
@@ -55,13 +57,18 @@ export function releasedThenWithheld(usual: WorldPlan): WorldPlan {
       (to === "traffic-regulator-1" ? first : second).bendMessage?.(to, ...rest) ?? [];
     return { ...second, bendMessage };
   };
-  const plan = failingOver(splitVote(usual), seededRandom(usual.seed).fork("failover").between(500, 900));
+  const plan = splitVote(usual);
   const safetyPhaseMs = 9_000;
   let isReplaced = false;
-  const replace = { kind: "script", atMs: safetyPhaseMs, lastsMs: 0, run: () => (isReplaced = true) } as const;
+  // The successor's logs end just after the request's admission in the odd seeds, and just before it in the others.
+  const failOver = ({ takeOver, hosts }: Stage): void => {
+    const records = hosts.get("traffic-regulator-1")?.disk.records ?? [];
+    const admitted = records.findIndex((record) => (record as { operation?: string }).operation === "transfer");
+    takeOver("killed");
+    hosts.get("traffic-regulator-2")?.disk.copy(records.slice(0, admitted + (usual.seed % 2)));
+  };
   return {
-    ...plan,
-    faults: { network: CALM, events: [...(plan.faults?.events ?? []), replace] },
+    ...withScripts(plan, [900, failOver], [safetyPhaseMs, () => (isReplaced = true)]),
     behavioursOf: (server) => (server === FAULTY ? [twoFaced] : []),
     objects: (tester, test) => plan.objects?.(tester, test) === true && !(isReplaced && tester === FAULTY),
     safetyPhaseMs,
@@ -69,10 +76,10 @@ export function releasedThenWithheld(usual: WorldPlan): WorldPlan {
   };
 }
 
-const failingOver = (plan: WorldPlan, atMs: number): WorldPlan => ({
+const withScripts = (plan: WorldPlan, ...scripts: [atMs: number, run: (stage: Stage) => void][]): WorldPlan => ({
   ...plan,
   shape: { ...plan.shape, regulators: 2 },
-  faults: { network: CALM, events: [{ kind: "script", atMs, lastsMs: 0, run: ({ takeOver }) => takeOver("killed") }] },
+  faults: { network: CALM, events: scripts.map(([atMs, run]) => ({ kind: "script", atMs, lastsMs: 0, run })) },
 });
 
 export function splitVote(usual: WorldPlan): WorldPlan {

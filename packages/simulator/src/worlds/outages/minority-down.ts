@@ -2,7 +2,7 @@
  * t replicas stay down until the faults heal, and the others crash and return with changes in flight. A majority is up for
  * the last seconds, so every client must have its answers before the missing replicas come back.
  */
-import { lyingLists } from "@redoubt/adversary";
+import { lyingLists, type SeededAdversaryFactory } from "@redoubt/adversary";
 import { componentOf, type ServerName } from "@redoubt/shared";
 import type { FaultEvent, Stage } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
@@ -140,6 +140,12 @@ function deniedReleases(plan: WorldPlan): WorldPlan {
   return withDenyingReplica(plan, events);
 }
 
+const emptyLists: SeededAdversaryFactory = () => ({
+  id: "S-empty-lists",
+  title: "a replica that denies every batch in a settlement",
+  bendMessage: (_to, message) => [message.kind === "promised" ? { ...message, undecided: [] } : message],
+});
+
 /**
  * The end of a suspension is decided just before a settlement that relies on it, and the settlement is then slow. A
  * regulator that used the shortcut at once would release batches that this settlement aborts.
@@ -182,6 +188,7 @@ function resumedDuringSettlement(plan: WorldPlan): WorldPlan {
     ...world,
     clients: clients.map((client, index) => ({ ...client, startMs: index < 2 ? 400 : 2_000 })),
     safetyPhaseMs: 4_500,
+    behavioursOf: (server) => (world.faultyReplicas.has(server) ? [emptyLists] : []),
   };
 }
 

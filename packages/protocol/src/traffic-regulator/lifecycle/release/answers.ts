@@ -222,8 +222,7 @@ const isInReadBatch = ({ isForReadBatch, survivor }: PendingRequest): boolean =>
 
 /** A batch whose abort was requested may already be aborted, and one with a released reply must never be. */
 function isHeldBack({ attribution: { fates } }: LifecycleContext, judgement: ReleaseJudgement): boolean {
-  if (judgement.kind === "release")
-    return judgement.by === "all-members" && fates.isInvalidated(judgement.changeDigest);
+  if (judgement.kind === "release") return judgement.by === "all-members" && fates.isHeldBack(judgement.changeDigest);
   return (judgement.kind === "fail" || judgement.kind === "untestable") && fates.isReleased(judgement.changeDigest);
 }
 

@@ -54,7 +54,10 @@ export class Shortcut {
 }
 
 interface ShortcutContext extends LeasesContext {
-  readonly lifecycle: { readonly shortcut: Shortcut };
+  readonly lifecycle: {
+    readonly shortcut: Shortcut;
+    readonly survivors: { readonly isDisputed: boolean; readonly isEmpty: boolean };
+  };
 }
 
 export const mayUseShortcut = ({ epoch, lifecycle: { shortcut } }: ShortcutContext): boolean =>
@@ -86,16 +89,19 @@ function want({ lifecycle: { shortcut }, step }: ShortcutContext, wanted: Shortc
   });
 }
 
-/** Part of the periodic maintenance. `isDisputed`: testers disagree about a survivor. */
-export function reviewShortcut(regulator: ShortcutContext, isDisputed = false): void {
+/** Part of the periodic maintenance. */
+export function reviewShortcut(regulator: ShortcutContext): void {
   if (!isPrimary(regulator)) return;
   const { shortcut } = regulator.lifecycle;
   const { now } = regulator.step;
+  const { isDisputed, isEmpty } = regulator.lifecycle.survivors;
   if (shortcut.lease !== regulator.epoch) want(regulator, "unknown", 0);
   shortcut.lease = regulator.epoch;
+  // The record of a suspension may be all that allows the masters to abort a survivor.
+  const mayResume = shortcut.wanted === "suspended" && isEmpty;
   if (isDisputed || now < shortcut.disputedUntil || isMemberMissing(regulator)) {
     if (shortcut.wanted !== "suspended") want(regulator, "suspended", shortcut.number + 1);
-  } else if (shortcut.wanted === "suspended" && areAllBack(regulator)) want(regulator, "used", shortcut.number + 1);
+  } else if (mayResume && areAllBack(regulator)) want(regulator, "used", shortcut.number + 1);
   if (shortcut.isConfirmed || now < shortcut.sentAt + REPEAT_MS) return;
   shortcut.sentAt = now;
   const { number, wanted, released } = shortcut;
@@ -131,7 +137,8 @@ function areAllBack(regulator: ShortcutContext): boolean {
     shortcut.pingedAt = now;
     for (const member of missing) ping(regulator, member);
   }
-  return missing.length === 0 && shortcut.silentSince.size === 0 && domains.every(({ settled }) => settled);
+  const areSettled = domains.every(({ settled, epoch }) => settled && epoch > regulator.epoch);
+  return missing.length === 0 && shortcut.silentSince.size === 0 && areSettled;
 }
 
 export function onShortcutIs(regulator: ShortcutContext, { epoch, shortcut: recorded }: PrimaryIsMessage): void {

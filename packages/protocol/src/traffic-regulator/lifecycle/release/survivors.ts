@@ -49,6 +49,10 @@ export class Survivors {
     return false;
   }
 
+  get isEmpty(): boolean {
+    return this.byDigest.size === 0;
+  }
+
   get isDisputed(): boolean {
     return [...this.byDigest.values()].some(isDisputed);
   }
@@ -153,7 +157,9 @@ export function onSurvivorVerdict(
   if (count < (isDeadlocked ? 1 : needed)) return;
   if (regulator.step.now < survivor.overdueAt || domain.epoch !== survivor.epoch) return;
   // An earlier regulator may have released a disputed batch, which only the masters can rule out.
-  const invalid = count >= needed || isOwn(regulator, survivor) ? name : { ...name, ifUnreleased: true as const };
-  if (regulator.attribution.fates.invalidate(changeDigest))
+  const isCertain = count >= needed || isOwn(regulator, survivor);
+  const invalid = isCertain ? name : { ...name, ifUnreleased: true as const };
+  const { fates } = regulator.attribution;
+  if (isCertain ? fates.invalidate(changeDigest) : fates.holdBack(changeDigest))
     requestEpochChange(regulator, domain, "a surviving batch failed its acceptance test", { invalid });
 }

@@ -248,7 +248,7 @@ export function runMaintenance(regulator: LifecycleContext): void {
   if (isPrimary(regulator) && regulator.leases.placement.domains.every((domain) => domain.settled && domain.epoch > 0))
     startGenesis(regulator);
   watchQuorum(regulator);
-  reviewShortcut(regulator, regulator.lifecycle.survivors.isDisputed);
+  reviewShortcut(regulator);
   askAboutSurvivors(regulator);
   expireRuns(regulator);
   if (moveLeases(regulator)) dispatchWaiting(regulator);
