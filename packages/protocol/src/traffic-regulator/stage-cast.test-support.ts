@@ -199,7 +199,7 @@ interface Masters {
 /** Grants the lease, or confirms what the regulator says about the shortcut. */
 export function answerClaim(stage: Masters, { component, nonce, shortcut: claimed }: ClaimPrimaryMessage): void {
   const server = "traffic-regulator-1";
-  const shortcut = claimed && { number: claimed.number, isSuspended: claimed.released !== undefined };
+  const shortcut = claimed && { number: claimed.number, isSuspended: claimed.released !== undefined, slot: 0 };
   if (shortcut) stage.message("state-master-1", { kind: "primaryIs", server, epoch: stage.core.epoch, shortcut });
   else stage.decide({ kind: "primary", component, server, epoch: stage.nextSlot, nonce });
 }

@@ -242,7 +242,7 @@ describe("the paper's scenarios, as transcripts", () => {
       epoch: stage.nextSlot,
       nonce,
     });
-    const shortcut = { number: 0, isSuspended: false };
+    const shortcut = { number: 0, isSuspended: false, slot: 0 };
     stage.message("state-master-1", {
       kind: "primaryIs",
       server: "traffic-regulator-1",

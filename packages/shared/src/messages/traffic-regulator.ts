@@ -2,7 +2,7 @@
 import type { NotPassed, Profile, Verdict, VersionReference } from "../change.ts";
 import type { RequestOutcome } from "../decisions.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
-import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
+import type { Digest, Epoch, RequestId, ServerName, Slot } from "../ids.ts";
 import type { GivenState } from "./dry-run.ts";
 import type { CancelRequestMessage } from "./cancellation.ts";
 import type { DryRunResult } from "./dry-run.ts";
@@ -153,8 +153,8 @@ export type PrimaryIsMessage = {
   readonly epoch: Epoch;
   /** Repeats that of the question. Only such an answer is never stale. */
   readonly round?: string;
-  /** Answers a claim about the shortcut, with the number of the last one that is recorded. */
-  readonly shortcut?: { readonly number: number; readonly isSuspended: boolean };
+  /** Answers a claim about the shortcut, with the number of the last one that is recorded as of this slot. */
+  readonly shortcut?: { readonly number: number; readonly isSuspended: boolean; readonly slot: Slot };
 };
 
 /**

@@ -25,7 +25,7 @@ export function applyShortcut(state: MetadataState, { number, released }: Shortc
  * The answer to the regulator. An epoch that was open when the suspension ended may still be settled by a proposal that
  * relied on it, so the shortcut stays suspended until then.
  */
-export function describeShortcut(state: MetadataState): NonNullable<PrimaryIsMessage["shortcut"]> {
+export function describeShortcut(state: MetadataState): Omit<NonNullable<PrimaryIsMessage["shortcut"]>, "slot"> {
   const { suspension, resumedAt = 0 } = state.shortcut ?? {};
   const isRelied = [...state.openEpochs.keys()].some((epoch) => epoch <= resumedAt);
   return { number: shortcutNumber(state), isSuspended: suspension !== undefined || isRelied };

@@ -276,8 +276,9 @@ export class Primary {
     const { state } = this.#context;
     const lease = state.leases.get("traffic-regulator");
     if (lease?.server !== server || lease.nonce !== message.nonce) return;
-    const answer = { kind: "primaryIs", server, epoch: lease.epoch, shortcut: describeShortcut(state) } as const;
-    if (number > answer.shortcut.number) this.#context.propose({ ...message, server });
+    const shortcut = { ...describeShortcut(state), slot: this.#context.applied };
+    const answer = { kind: "primaryIs", server, epoch: lease.epoch, shortcut } as const;
+    if (number > shortcut.number) this.#context.propose({ ...message, server });
     else this.#context.send("traffic-regulator", server, answer);
   }
 

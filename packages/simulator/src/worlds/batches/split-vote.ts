@@ -91,9 +91,11 @@ export function splitVote(usual: WorldPlan): WorldPlan {
     faults: { network: CALM, events: plan.seed % 2 === 0 ? [RESTART] : [] },
     faultyReplicas: new Set([FAULTY]),
     behavioursOf: (server) => (server === FAULTY ? [passForRegulator] : []),
-    objects: (tester, { operation, requestId, attempt }) => {
-      if (operation === "transfer") disputed ??= requestId;
-      return requestId === disputed && attempt === 1 && tester !== PASSING;
+    objects: (tester, { operation, requestId, attempt, now }) => {
+      // A regulator that has lost the request admits it again, and counts its attempts anew.
+      const admission = `${requestId} ${now}`;
+      if (operation === "transfer") disputed ??= admission;
+      return admission === disputed && attempt === 1 && tester !== PASSING;
     },
   };
 }

@@ -16,6 +16,7 @@ import {
   type ObjectClusterNumber,
   type PrimaryIsMessage,
   type ServerName,
+  type Slot,
 } from "@redoubt/shared";
 import { inRanges } from "../../../ranges.ts";
 import { isPrimary } from "../../context.ts";
@@ -36,6 +37,8 @@ export class Shortcut {
   number = 0;
   wanted: "unknown" | "used" | "suspended" = "unknown";
   isConfirmed = false;
+  /** Settlements up to this slot may have relied on a suspension, so the regulator must know what they aborted. */
+  confirmedAsOf: Slot = 0;
   changedAt = 0;
   sentAt = Number.NEGATIVE_INFINITY;
   pingedAt = Number.NEGATIVE_INFINITY;
@@ -60,10 +63,11 @@ interface ShortcutContext extends LeasesContext {
   };
 }
 
-export const mayUseShortcut = ({ epoch, lifecycle: { shortcut } }: ShortcutContext): boolean =>
+export const mayUseShortcut = ({ epoch, leases, lifecycle: { shortcut } }: ShortcutContext): boolean =>
   shortcut.wanted === "used" &&
   shortcut.isConfirmed &&
   shortcut.lease === epoch &&
+  leases.link.through >= shortcut.confirmedAsOf &&
   shortcut.released.size < LIMITS.unlabelledChangesMax;
 
 export const isShortcutSuspended = ({ lifecycle: { shortcut } }: ShortcutContext): boolean =>
@@ -145,5 +149,6 @@ export function onShortcutIs(regulator: ShortcutContext, { epoch, shortcut: reco
   const { shortcut } = regulator.lifecycle;
   if (!recorded || epoch !== shortcut.lease || recorded.number !== shortcut.number) return;
   if (shortcut.wanted === "unknown") want(regulator, recorded.isSuspended ? "suspended" : "used", 0);
+  if (!shortcut.isConfirmed) shortcut.confirmedAsOf = recorded.slot;
   shortcut.isConfirmed ||= recorded.isSuspended === (shortcut.wanted === "suspended");
 }
