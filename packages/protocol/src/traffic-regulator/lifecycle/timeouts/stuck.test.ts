@@ -43,6 +43,8 @@ test("a change that stays neither released nor aborted gets a new epoch, whose s
   expect(stage.sentOf("requestEpoch").length).toBeGreaterThan(0);
   expect(stage.factsOf("discardServer")).toHaveLength(0);
   stage.answerAll(again);
+  // The dispute has suspended the shortcut.
+  stage.decide(stage.verified(again));
   expect(stage.status(request.exchange)).toBe(200);
 });
 
