@@ -65,7 +65,7 @@ class StateMasterCore implements StateMaster {
   #isPrimary = false;
   #term = 0;
   #lastMaintenance: Instant = { now: 0, wall: 0 };
-  #effects: StateMasterEffect[] = [];
+  readonly #effects: StateMasterEffect[] = [];
 
   constructor({ hasher, random, storage }: StateMasterDependencies, configuration: StateMasterConfiguration) {
     const { self, masters, journalIdentity, hasDatabase, window } = configuration;
@@ -110,9 +110,7 @@ class StateMasterCore implements StateMaster {
       this.#follow(input, slotsMax);
       this.#context.state.outcomes.tidy(MASTER_TIMES.tidiedOutcomes);
     }
-    const effects = this.#effects;
-    this.#effects = [];
-    return effects;
+    return this.#effects.splice(0);
   }
 
   #take(input: StateMasterInput): void {
