@@ -2,7 +2,6 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { PROTOCOL_REVISION } from "@redoubt/shared";
 import { expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
@@ -44,7 +43,7 @@ async function isAcceptedBy(host: Host, identity: { cert: string; key: string })
     host: "127.0.0.1",
     port,
     rejectUnauthorized: false,
-    ALPNProtocols: [`redoubt/${PROTOCOL_REVISION}+ack`],
+    ALPNProtocols: [`${readFileSync(join(host.data, "run", "protocol"), "utf8")}+ack`],
   };
   const socket = connect({ ...options, ...identity }, () => socket.write(Buffer.of(0)));
   return new Promise<boolean>((resolve) => {

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { announceRestart, awaitTurn, DEFERRAL_MAX_MS, endRestart } from "./planned-restart.ts";
+import { Supplies, type SupplyParts } from "./supplies.ts";
 
 let data: TemporaryDirectory;
 
@@ -34,4 +35,16 @@ describe("a planned restart", () => {
     await deferred;
     expect(started).toEqual(["state-master-1", "console"]);
   });
+});
+
+it("a regulator waits for the manager's secrets, except after an upgrade's restart", async () => {
+  const layout = dataLayout(data.path);
+  endRestart(data.path);
+  writeFileSync(layout.fetchedFiles, "[]");
+  const server = { environment: { data: data.path }, layout, log: { warn: vi.fn() }, manager: undefined };
+  const supplies = new Supplies({ server, host: { isJoined: true, hasOthers: true } } as unknown as SupplyParts);
+  const order = { server: "traffic-regulator-1", component: "traffic-regulator", settings: {} } as never;
+  await expect(supplies.prepare(order, () => false)).rejects.toThrow("no longer configured");
+  announceRestart(data.path);
+  await expect(supplies.prepare(order, () => false)).resolves.toBeUndefined();
 });

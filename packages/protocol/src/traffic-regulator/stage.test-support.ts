@@ -176,16 +176,6 @@ export class Stage {
     this.message(primary, { kind: "stream", after, through: this.#through, slots, primary, pause: this.recorded });
   }
 
-  /** The masters record this pause. */
-  record(pause: PauseRecord): void {
-    this.recorded = pause;
-    this.decide();
-  }
-
-  protected onPauseProposed(pause: PauseRecord): void {
-    this.record(pause);
-  }
-
   get nextSlot(): number {
     return this.#through + 1;
   }
@@ -346,8 +336,8 @@ export class Stage {
         return;
       }
       case "claimPrimary":
-        if (to === MASTERS[0] && this.mastersAnswer)
-          this.#queued.push(() => (message.pause ? this.onPauseProposed(message.pause) : answerClaim(this, message)));
+        if (to === MASTERS[0] && this.mastersAnswer && !message.pause)
+          this.#queued.push(() => answerClaim(this, message));
         return;
       case "follow": {
         const { after } = message;

@@ -17,8 +17,10 @@ const PART = { clientId: REPAIR_PRINCIPAL, operation: REPAIR_OPERATION, address:
 const STEP = { ...PART, clientId: INDEX_PRINCIPAL, operation: INDEX_BUILD_OPERATION, key: "last" };
 
 class PauseStage extends Stage {
-  /** Each test decides when the masters record. */
-  protected override onPauseProposed(): void {}
+  record(pause: PauseRecord): void {
+    this.recorded = pause;
+    this.decide();
+  }
 
   configure(changes: PauseRecord): void {
     this.message("configuration-manager-1", configurationOf(changes));
