@@ -102,7 +102,7 @@ const expected: Readonly<Record<string, (said: string) => void>> = {
   "node ask.mjs mallory transfer": (said) => expect(said).toMatch(/^404 /),
   'node ask.mjs ada transfer \'{"from":"ada","to":"mallory","amount":1}\'': (said) =>
     expect(said).toMatch(/^[45]\d\d /),
-  "npx redoubt state show": (said) => expect(said).toMatch(/invalid/),
+  "npx redoubt incident list": (said) => expect(said).toMatch(/transfer/),
 };
 
 /** A typed client compiles against the installed package, and calls the service. */
@@ -142,7 +142,7 @@ for (const { file, text } of readSteps(page)) {
   const typed = check(text, [...earlier], async () => {
     if (text.startsWith("npx redoubt new")) newAt = performance.now();
     await type(text);
-    if (text.startsWith("npx redoubt state show")) caughtAt = performance.now();
+    if (text.startsWith("npx redoubt incident list")) caughtAt = performance.now();
   });
   earlier.push(typed);
 }

@@ -11,7 +11,7 @@ import { lineAt } from "../source.mjs";
 /** @typedef {import("../project.mjs").SourceFile} SourceFile */
 /** @typedef {Omit<import("../project.mjs").Problem, "rule">} Finding */
 
-const guarantees = "docs/reference/guarantees.md";
+const guarantees = "docs/internals/invariants.md";
 const codeBlock = /^```.*?^```/gms;
 const link = /\]\((?!https?:)(?<target>[^)#\s]*)(?:#(?<anchor>[^)\s]*))?\)/g;
 const quoted = /`(?<path>[\w@./-]+)`/g;
