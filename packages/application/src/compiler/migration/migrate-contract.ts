@@ -15,7 +15,7 @@ import { typeOfObject } from "../../model/names/names.ts";
 import { withAddressChanges } from "../definition/compile-codes.ts";
 import { compileContract } from "../definition/compile-contract.ts";
 import { collationsOf } from "../definition/compile-scope.ts";
-import { rulesOfJsonSchema } from "./rules-of-json-schema.ts";
+import { serializeJsonSchema } from "./serialize-json-schema.ts";
 
 /** Each said what the workers in its bundle could do. The installation's can do all of it. */
 const CAPABILITIES = [
@@ -45,7 +45,7 @@ export function migrateContract(stored: ContractJson): ContractJson {
 
 const migrateObject = (type: ObjectContract): ObjectContract => ({
   ...type,
-  rules: type.rules ?? rulesOfJsonSchema(type.schema, ""),
+  rules: type.rules ?? serializeJsonSchema(type.schema, ""),
 });
 
 function migrateOperation(operation: OperationContract, objects: ContractJson["objects"]): OperationContract {
@@ -53,7 +53,7 @@ function migrateOperation(operation: OperationContract, objects: ContractJson["o
   return {
     ...operation,
     // Only the patterns of inputs were read as Unicode.
-    rules: operation.rules ?? { input: rulesOfJsonSchema(input, "u"), output: rulesOfJsonSchema(output, "") },
+    rules: operation.rules ?? { input: serializeJsonSchema(input, "u"), output: serializeJsonSchema(output, "") },
     access: access.map((entry) => migrateEntry(entry, objects[typeOfObject(entry.object)] as ObjectContract)),
     ...(onQuarantine === "hold" && { holdMs }),
   };

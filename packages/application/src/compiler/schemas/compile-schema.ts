@@ -1,5 +1,5 @@
 /**
- * Compiles a zod schema into the two forms that a contract stores: the rules by which servers validate values, and a
+ * Compiles a zod schema into the two forms that a contract stores: the serialized one, by which servers validate values, and a
  * JSON Schema for documentation and version comparison. Both are loaded once here to verify them.
  */
 import { z } from "zod";

@@ -24,7 +24,7 @@ const WRAPPERS: ReadonlySet<string> = new Set([
 
 export interface FoundSecrets {
   readonly fields: readonly string[];
-  /** The rules with a plain string in the place of each secret. */
+  /** The schema with a plain string in the place of each secret. */
   readonly sealed: SerializedSchema;
   readonly problems: readonly string[];
 }

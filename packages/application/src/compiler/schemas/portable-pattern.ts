@@ -1,7 +1,7 @@
 /**
  * Converts a regular expression to a JSON Schema `pattern`, which has no flags and which other tools read as Unicode.
- * It is only for documentation and generated clients; servers validate with the original expression from the contract's
- * rules. An expression that cannot be written without flags is omitted, never approximated.
+ * It is only for documentation and generated clients; servers validate with the original expression from the serialized
+ * schema. An expression that cannot be written without flags is omitted, never approximated.
  */
 const SYNTAX = /[\^$\\.*+?()[\]{}|/-]/;
 const LETTER = /[A-Za-z]/;

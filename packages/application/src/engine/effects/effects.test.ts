@@ -8,9 +8,9 @@ import { compareContracts } from "../../compiler/versions/compatibility.ts";
 import { isIndexObject } from "../../model/names/names.ts";
 import { recordOfResult, storedBytes } from "../../test-kit/cluster/stored-state.ts";
 import type { TestKit } from "../../test-kit/cluster/test-kit.ts";
+import { contract, MAIL, openShop, type Shop } from "../../test-kit/fixtures/shop.test-support.ts";
 import type { OutboxInput, OutboxOperation, OutboxOutput } from "../records/outbox-schemas.ts";
 import type { AcceptanceRecord } from "../records/record.ts";
-import { contract, MAIL, openShop, type Shop } from "./shop.test-support.ts";
 
 type Write = { readonly object: string; readonly value: unknown };
 

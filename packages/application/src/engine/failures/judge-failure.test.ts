@@ -9,13 +9,13 @@ import type { AcceptanceView } from "../../authoring/views.ts";
 import { mustPrepare } from "../../test-kit/cluster/must-compile.ts";
 import { storedBytes } from "../../test-kit/cluster/stored-state.ts";
 import { TestKit } from "../../test-kit/cluster/test-kit.ts";
+import { runAtWorker } from "../../test-kit/fixtures/worker.test-support.ts";
 import { withPredicates } from "../constraints/predicates.ts";
 import { reportedConflict } from "../constraints/reports.ts";
 import { parseObject } from "../records/parsed-objects.ts";
 import type { StoredRecord } from "../records/stored-record.ts";
 import { StoredData } from "../requests/stored-data.ts";
 import { judgeStored } from "./judge-stored.ts";
-import { runAtWorker } from "./worker.test-support.ts";
 
 const seat = z.strictObject({
   id: z.string(),

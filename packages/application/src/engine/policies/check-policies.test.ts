@@ -7,14 +7,14 @@ import { withPolicies } from "../../compiler/definition/describe-policies.ts";
 import { factsOfTicket } from "../../model/names/request-facts.ts";
 import { mustPrepare } from "../../test-kit/cluster/must-compile.ts";
 import { storedBytes } from "../../test-kit/cluster/stored-state.ts";
+import { handlers, routines, TASK, tracker } from "../../test-kit/fixtures/tracker.test-support.ts";
+import { runAtWorker } from "../../test-kit/fixtures/worker.test-support.ts";
 import { runAcceptance } from "../acceptance/run-acceptance.ts";
 import { deriveRead } from "../execution/derive-read.ts";
 import { judgeStored } from "../failures/judge-stored.ts";
-import { runAtWorker } from "../failures/worker.test-support.ts";
 import { parseObject } from "../records/parsed-objects.ts";
 import { StoredData } from "../requests/stored-data.ts";
 import { visibleObjectsOf } from "../scope/scope.ts";
-import { handlers, routines, TASK, tracker } from "./tracker.test-support.ts";
 
 const kit = tracker();
 function applicationOf(acceptance: unknown) {

@@ -6,10 +6,10 @@ import { requiredEdits } from "../../compiler/review/required-edits.ts";
 import { withoutSecondCheck } from "../../compiler/review/second-checks.ts";
 import { lostProtections, openings } from "../../compiler/versions/protections.ts";
 import { mustPrepare } from "../../test-kit/cluster/must-compile.ts";
+import { handlers, payouts, routines } from "../../test-kit/fixtures/payouts.test-support.ts";
+import { runAtWorker } from "../../test-kit/fixtures/worker.test-support.ts";
 import { judgeStored } from "../failures/judge-stored.ts";
-import { runAtWorker } from "../failures/worker.test-support.ts";
 import { parseObject } from "../records/parsed-objects.ts";
-import { handlers, payouts, routines } from "./payouts.test-support.ts";
 import { policiesIn } from "./prepare-policies.ts";
 
 const ADA = { user: "ada" };

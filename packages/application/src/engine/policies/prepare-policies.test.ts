@@ -5,8 +5,8 @@ import { withPolicies } from "../../compiler/definition/describe-policies.ts";
 import { withoutSecondCheck } from "../../compiler/review/second-checks.ts";
 import { withStrength } from "../../compiler/review/strength.ts";
 import { problemText } from "../../test-kit/cluster/must-compile.ts";
+import { definition, routines, tracker } from "../../test-kit/fixtures/tracker.test-support.ts";
 import { prepareAcceptance } from "../acceptance/prepare-acceptance.ts";
-import { definition, routines, tracker } from "./tracker.test-support.ts";
 
 const { contract } = tracker();
 

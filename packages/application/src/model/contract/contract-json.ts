@@ -115,7 +115,7 @@ export interface OperationContract {
   readonly description: string;
   readonly input: JsonSchema;
   readonly output: JsonSchema;
-  /** Validation rules for inputs and replies. Absent only while the compiler reports an invalid schema. */
+  /** The schemas that validate inputs and replies. They are absent only while the compiler reports an invalid one. */
   readonly rules?: { readonly input: SerializedSchema; readonly output: SerializedSchema };
   readonly access: readonly AccessTemplate[];
   /** Its access list is more than templates over the input: engine/scope/scope.ts evaluates it, and all of it is read. */
@@ -177,7 +177,7 @@ export interface ObjectContract extends InvariantsContract {
   /** The part of the key that is hashed to an object cluster; objects with equal parts are co-located. */
   readonly correlation: string;
   readonly schema: JsonSchema;
-  /** Validation rules for values. Absent only while the compiler reports an invalid schema. */
+  /** The schema that validates values. It is absent only while the compiler reports an invalid one. */
   readonly rules?: SerializedSchema;
   readonly confidential: readonly ConfidentialField[];
   /** Fields that are masked for operators, and not searched for. */

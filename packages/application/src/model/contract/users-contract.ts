@@ -81,7 +81,7 @@ export interface CodeUseContract {
 export interface SecretsContract {
   /** Paths of the secret fields: `user.password`, `cards[].number`. */
   readonly fields: readonly string[];
-  /** Rules for the input as the client sends it. The operation's own input rules describe it after sealing. */
+  /** The schema of the input as the client sends it. The operation's own input schema describes it after sealing. */
   readonly rules: SerializedSchema;
 }
 

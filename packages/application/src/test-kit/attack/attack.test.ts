@@ -6,8 +6,8 @@ import execution from "../../../../../examples/bank/execution.ts";
 import { all, must, onlyChanges } from "../../authoring/combinators.ts";
 import { defineContract } from "../../authoring/define-contract.ts";
 import type { AttackReport, Survivor } from "../cases/types.ts";
+import { weakened } from "../fixtures/weak-bank.test-support.ts";
 import { attack } from "./attack.ts";
-import { weakened } from "./weak-bank.test-support.ts";
 
 const weakAcceptance = weakened(acceptance);
 const LIMIT_MS = 120_000;

@@ -1,11 +1,13 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { deserializeSchema } from "../../model/schemas/deserialize-schema.ts";
-import { rulesOfJsonSchema } from "./rules-of-json-schema.ts";
+import { serializeJsonSchema } from "./serialize-json-schema.ts";
 
 /** As the first release stored it. */
 const readerOf = (schema: z.ZodType) =>
-  deserializeSchema(JSON.parse(JSON.stringify(rulesOfJsonSchema({ ...z.toJSONSchema(schema, { io: "input" }) }, "u"))));
+  deserializeSchema(
+    JSON.parse(JSON.stringify(serializeJsonSchema({ ...z.toJSONSchema(schema, { io: "input" }) }, "u"))),
+  );
 
 const tree: z.ZodType = z.object({
   get children() {

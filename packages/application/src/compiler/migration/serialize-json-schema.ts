@@ -1,21 +1,21 @@
 /**
- * Rules for a contract that stores only JSON Schemas. zod's own `fromJSONSchema` does not serve here: it checks the keys of
- * records with functions, which rules cannot hold. This covers the keywords that `z.toJSONSchema` writes.
+ * Makes the serialized schemas of a contract that stores only JSON Schemas. It covers the keywords that `z.toJSONSchema`
+ * writes. zod's own `fromJSONSchema` checks the keys of records with functions, which cannot be serialized.
  */
 import { z } from "zod";
 import type { JsonSchema } from "../../model/contract/contract-json.ts";
-import { definitionName } from "../../model/schemas/schema-walk.ts";
 import type { SerializedSchema } from "../../model/contract/serialized-schema.ts";
+import { definitionName } from "../../model/schemas/schema-walk.ts";
 import { serializeSchema } from "../schemas/serialize-schema.ts";
 
 type Schema = z.core.JSONSchema.JSONSchema;
 type Convert = (schema: Schema | boolean | undefined) => z.ZodType;
 
 /**
- * A JSON Schema only validates, so these rules apply no default and drop no field.
+ * A JSON Schema only validates, so the result applies no default and drops no field.
  * @param flags of its patterns
  */
-export function rulesOfJsonSchema(root: JsonSchema, flags: "u" | ""): SerializedSchema {
+export function serializeJsonSchema(root: JsonSchema, flags: "u" | ""): SerializedSchema {
   const referenced = new Map<string | undefined, z.ZodType>();
   const definition = (name: string | undefined): z.ZodType => {
     const made = referenced.get(name) ?? convert(name === undefined ? root : (root as Schema).$defs?.[name]);
