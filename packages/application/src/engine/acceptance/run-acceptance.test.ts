@@ -15,7 +15,7 @@ const kit = new TestKit({
   },
   execution: {},
   acceptance: {
-    set: { accept: must("signed-in", ({ user }) => user !== null) },
+    set: { accept: must("signed-in", ({ user }: { user: string | null }) => user !== null) },
     $invariants: { counter: { natural: (value: { count: number }) => value.count >= 0 } },
     $policies: { counter: { read: true, change: ({ user }: { user: string }) => user === "ada" } },
   },
