@@ -6,12 +6,14 @@ import { describeBuild, settleBuild } from "../../adapters/postgres/index.ts";
 import type { ProcessStart } from "../../adapters/supervisor/index.ts";
 import { readPostgresEnvironment, readUnseparatedAllowed } from "../../env.ts";
 import { joinedAgentStart, keeperStart } from "../../node-agent/agent-start.ts";
+import { announceRestart } from "../../node-agent/planned-restart.ts";
 import { RefusedError } from "../../runtime/command-errors.ts";
 import { readNodeFile } from "../../runtime/configuration/node-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { trustedPins } from "../../runtime/identity-files.ts";
 import { migrateFolder, refuseNewerFolder } from "../migrations/migrate-folder.ts";
 import { warnAboutNode } from "../readiness/node-support.ts";
+import { ranOtherRevision } from "../build.ts";
 import { awaitOtherManagers } from "../restart-together.ts";
 import { allowUnseparated } from "../separation.ts";
 import { agentStarts, endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
@@ -84,6 +86,8 @@ export async function runPod(print: Print, signal: AbortSignal): Promise<void> {
   // The chart runs masters and regulators without root. Each is alone in its pod, which has no authority.
   const isAlone = pod.component === "state-master" || pod.component === "traffic-regulator";
   if (isAlone || readUnseparatedAllowed()) allowUnseparated(data);
+  // Replies pause only for the other pods, so a manager has no reason to defer its console.
+  if (pod.component !== "configuration-manager" && ranOtherRevision(data)) announceRestart(data);
   print(`starting the agent of ${pod.server}`);
   try {
     await startDetached(data, prepared.starts, signal);
