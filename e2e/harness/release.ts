@@ -1,4 +1,7 @@
-/** An earlier release, built from this repository's history unless E2E_RELEASE_FOLDER names a built checkout. */
+/**
+ * An earlier release, built from this repository's history unless E2E_RELEASE_FOLDER names a built checkout. That path may
+ * contain `{commit}`.
+ */
 import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync } from "node:fs";
@@ -14,7 +17,7 @@ const RELEASES = `/var/tmp/redoubt-releases-${userInfo().uid}`;
 
 /** Returns the folder of the built release. Its own set-up skips what is done already. */
 export async function builtRelease(commit: string): Promise<string> {
-  if (process.env.E2E_RELEASE_FOLDER) return process.env.E2E_RELEASE_FOLDER;
+  if (process.env.E2E_RELEASE_FOLDER) return process.env.E2E_RELEASE_FOLDER.replace("{commit}", commit);
   mkdirSync(RELEASES, { recursive: true, mode: 0o755 });
   assert.equal(lstatSync(RELEASES).uid, userInfo().uid, `${RELEASES} belongs to another user`);
   const folder = join(RELEASES, commit);

@@ -86,6 +86,7 @@ const sharingFullParts = [
   { name: "invariants", minutes: 15, e2e: "storage/invariants" },
   { name: "retention", minutes: 20, e2e: "storage/retention" },
   { name: "stores", minutes: 20, e2e: "storage/stores", aliases: ["wipe"] },
+  { name: "stored-backups", minutes: 20, e2e: "stored" },
   { name: "torture", minutes: 10, e2e: "torture" },
 ];
 

@@ -2,12 +2,14 @@ import { type ChangeRecord, decodeLaidOut, encodeLaidOut, type ToStateReplica } 
 import { describe, expect, it } from "vitest";
 import type { MasterCommand } from "../state-master/commands.ts";
 import { MasterContext } from "../state-master/context.ts";
-import { convertMetadata } from "../state-master/former-checkpoint.ts";
+import { convertCore, convertMetadata } from "../state-master/former-checkpoint.ts";
+import { packBlocks, packJson } from "../state-master/metadata/checkpoint-blocks.ts";
 import { unpackMetadata } from "../state-master/metadata/metadata-checkpoint.ts";
 import { MetadataRun, opening } from "../state-master/metadata/metadata.test-support.ts";
 import { digestMetadata } from "../state-master/metadata/metadata.ts";
 import { memorySpace } from "../state-master/metadata/table-space.ts";
 import { acceptedBy, ReportCollector } from "../state-master/primary/report-collector.ts";
+import { RowBacklog } from "../state-master/row-backlog.ts";
 import { checkList } from "../state-master/settlement/settlement-list.ts";
 import { Member } from "../state-replica/member.test-support.ts";
 import { isSameState } from "../state-replica/recovery/checkpoint.ts";
@@ -57,6 +59,14 @@ describe("from before batches", () => {
     run.slot = metadata.slot;
     expect([...run.state.survivors.keys()]).toEqual(pending.map(({ digest }) => digest));
     expectOldEffects(run);
+  });
+
+  it("a master's checkpoint keeps the rows that its database lacked", () => {
+    const rows = slots.map(({ applied: { decisions, ...written } }, slot) => ({ slot, decisions, rows: written }));
+    const former = { applied: metadata.slot, rows: { after: 0, last: rows.length, rows } };
+    const core = convertCore(nodeHasher, packBlocks([packJson(former), ...metadata.blocks]), memorySpace());
+    expect(rows.flatMap((row) => row.rows.versions)).not.toEqual([]);
+    expect(core && new RowBacklog(true).load(core.rows)).toEqual(rows);
   });
 
   it("a replica's journal fills a store, whose checkpoint gives the same state", () => {

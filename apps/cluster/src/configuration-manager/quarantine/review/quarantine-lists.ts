@@ -9,7 +9,6 @@ import {
   reviewStateTitles,
   undecidedStates,
 } from "@redoubt/shared";
-import { classify } from "./finding.ts";
 import { toSummary } from "./quarantine-item.ts";
 import { stateOf, stateTitleOf } from "./evidence/standing.ts";
 import type { QuarantineGroup } from "./types.ts";
