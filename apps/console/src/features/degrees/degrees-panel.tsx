@@ -72,7 +72,7 @@ export function DegreesPanel() {
         {data === undefined && status !== undefined && <Unavailable error={error} what="the degrees" />}
         {degrees.map(({ component, change }) => change && <ChangeProgress key={component} change={change} />)}
         {degrees
-          .flatMap((degree) => (isRunning(degree) ? [] : (degree.down ?? [])))
+          .flatMap((degree) => (isRunning(degree) ? [] : degree.down))
           .map((server) => (
             <div key={server} className="flex flex-wrap items-center gap-3">
               <Status tone="bad">{server} is down</Status>

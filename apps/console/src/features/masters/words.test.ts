@@ -11,6 +11,7 @@ const master = (number: number, role: "leader" | "follower" | "learner") => ({
   appliedSlot: 1,
   lag: 0,
   databaseUp: true,
+  holdsHistory: true,
   snapshot: null,
   rebuilt: null,
   retention: null,
@@ -22,6 +23,7 @@ const status = {
   live: 3,
   faultsToleratedNow: 1,
   decidedThrough: 1,
+  holdingHistory: 3,
   scrub: [],
   masters: [master(1, "leader"), master(2, "follower"), master(3, "follower")],
 };
