@@ -142,11 +142,10 @@ export class Manager {
     const { conflicts } = this.application;
     const { isolation } = this.security;
     const { failures, monitoring } = this.overview;
-    const { portBase } = cluster;
     const workerAttempts = new WorkerAttempts({
       feed,
       incidents,
-      isDatabase: (target) => isDatabase(target, portBase),
+      isDatabase: (target) => isDatabase(target, cluster.portBase),
     });
     const limits = new LimitIncidents(incidents);
     feed.subscribe((event) => {

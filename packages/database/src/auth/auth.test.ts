@@ -24,22 +24,21 @@ async function logIn(id: string, fields: { role?: string; banned?: boolean; banE
   });
 }
 
-test("a session is found by its id with the person's roles, until it expires or is deleted", async () => {
+test("a session is valid until it expires or is deleted", async () => {
   await logIn("ada", { role: "admin,auditor" });
-  const expected = { sessionId: "session-ada", userId: "ada", email: "ada@example.org", roles: ["admin", "auditor"] };
-  expect(await reader.findSessionById("session-ada", now)).toMatchObject(expected);
-  expect(await reader.findSessionById("session-ada", later(300))).toBeNull();
-  expect(await reader.findSessionById("guessed", now)).toBeNull();
+  expect(await reader.isSessionValid("session-ada", now)).toBe(true);
+  expect(await reader.isSessionValid("session-ada", later(300))).toBe(false);
+  expect(await reader.isSessionValid("guessed", now)).toBe(false);
   await client.session.delete({ where: { token: "token-ada" } });
-  expect(await reader.findSessionById("session-ada", now)).toBeNull();
+  expect(await reader.isSessionValid("session-ada", now)).toBe(false);
 });
 
 test("a banned person has no session while the ban lasts", async () => {
   await logIn("ben", { banned: true });
   await logIn("eve", { banned: true, banExpires: later(60) });
-  expect(await reader.findSessionById("session-ben", now)).toBeNull();
-  expect(await reader.findSessionById("session-eve", now)).toBeNull();
-  expect(await reader.findSessionById("session-eve", later(61))).toMatchObject({ userId: "eve", roles: [] });
+  expect(await reader.isSessionValid("session-ben", now)).toBe(false);
+  expect(await reader.isSessionValid("session-eve", now)).toBe(false);
+  expect(await reader.isSessionValid("session-eve", later(61))).toBe(true);
 });
 
 test("a user's roles can be read without a session, and a banned user has none", async () => {

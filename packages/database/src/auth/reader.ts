@@ -14,28 +14,8 @@ export interface VerificationKey {
   readonly expiresAt: Date | null;
 }
 
-/** The user of a currently valid session. */
-export interface SessionUser {
-  readonly sessionId: string;
-  readonly userId: string;
-  readonly name: string;
-  readonly email: string;
-  /** Roles in stored order; empty if the user has none. */
-  readonly roles: readonly string[];
-  readonly expiresAt: Date;
-  readonly impersonatedBy: string | null;
-}
-
 /** The fields that determine a user's permissions. */
-const userFields = { name: true, email: true, role: true, banned: true, banExpires: true } as const;
-
-const sessionFields = {
-  id: true,
-  userId: true,
-  expiresAt: true,
-  impersonatedBy: true,
-  user: { select: userFields },
-} as const;
+const userFields = { role: true, banned: true, banExpires: true } as const;
 
 export class AuthReader {
   readonly #client: AuthClient;
@@ -53,9 +33,11 @@ export class AuthReader {
     return rows.map(({ id, publicKey, alg, expiresAt }) => ({ id, publicKey, algorithm: alg, expiresAt }));
   }
 
-  /** By the session's id, as a console token carries it. Null: no such session, expired, or user banned. */
-  async findSessionById(id: string, now: Date): Promise<SessionUser | null> {
-    return validSession(await this.#client.session.findUnique({ where: { id }, select: sessionFields }), now);
+  /** False if there is no such session, if it has expired, or if its user is banned. */
+  async isSessionValid(id: string, now: Date): Promise<boolean> {
+    const select = { expiresAt: true, user: { select: userFields } } as const;
+    const session = await this.#client.session.findUnique({ where: { id }, select });
+    return session !== null && session.expiresAt > now && !isBanned(session.user, now);
   }
 
   /** Null if no user has this address or the user is banned. */
@@ -66,19 +48,9 @@ export class AuthReader {
 }
 
 interface UserRow {
-  readonly name: string;
-  readonly email: string;
   readonly role: string | null;
   readonly banned: boolean | null;
   readonly banExpires: Date | null;
-}
-
-interface SessionRow {
-  readonly id: string;
-  readonly userId: string;
-  readonly expiresAt: Date;
-  readonly impersonatedBy: string | null;
-  readonly user: UserRow;
 }
 
 const isBanned = ({ banned, banExpires }: UserRow, now: Date): boolean =>
@@ -89,18 +61,3 @@ const rolesOf = ({ role }: UserRow): string[] =>
     .split(",")
     .map((each) => each.trim())
     .filter((each) => each !== "");
-
-function validSession(row: SessionRow | null, now: Date): SessionUser | null {
-  if (row === null || row.expiresAt <= now) return null;
-  const { user } = row;
-  if (isBanned(user, now)) return null;
-  return {
-    sessionId: row.id,
-    userId: row.userId,
-    name: user.name,
-    email: user.email,
-    roles: rolesOf(user),
-    expiresAt: row.expiresAt,
-    impersonatedBy: row.impersonatedBy,
-  };
-}

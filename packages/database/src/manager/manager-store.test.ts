@@ -26,10 +26,12 @@ const request = (requestId: string, fields: Partial<NewQuarantinedRequest> = {})
   ...fields,
 });
 
+const add = (...fields: Parameters<typeof request>) => managers.store.quarantine.addAll([request(...fields)]);
+
 describe("quarantine", () => {
   test("of two users who decide the same request, one succeeds and the other learns who did", async () => {
     const requestId = "a1".repeat(32);
-    await managers.store.quarantine.add(request(requestId));
+    await add(requestId);
     const decide = (each: ManagerStore, decidedBy: string) =>
       each.quarantine.transition(requestId, ["new", "claimed"], { to: "released", decidedBy, decidedAt: later(5) });
     const outcomes = await Promise.all([decide(managers.store, "ada"), decide(managers.other, "ben")]);
@@ -49,8 +51,8 @@ describe("quarantine", () => {
       title: "\uD800 half",
       detail: { "k\0": ["\0", { deep: "\uDC00" }], __proto__: 1 },
     };
-    expect(await managers.store.quarantine.add(request(requestId, hostile))).toBe(true);
-    expect(await managers.store.quarantine.add(request(requestId, { operation: "other" }))).toBe(false);
+    expect(await managers.store.quarantine.addAll([request(requestId, hostile)])).toEqual([]);
+    expect(await managers.store.quarantine.addAll([request(requestId, { operation: "other" })])).toHaveLength(1);
     const row = await managers.store.quarantine.get(requestId);
     expect(row).toMatchObject({
       operation: "nul\uFFFD",
@@ -64,10 +66,10 @@ describe("quarantine", () => {
   });
 
   test("filters, totals and counts agree; unqualified requests are kept apart", async () => {
-    await managers.store.quarantine.add(request("d4".repeat(32), { host: "127.9.0.8", at: later(10) }));
-    await managers.store.quarantine.add(request("d5".repeat(32), { host: "127.9.0.8", at: later(20), reason: "leak" }));
+    await add("d4".repeat(32), { host: "127.9.0.8", at: later(10) });
+    await add("d5".repeat(32), { host: "127.9.0.8", at: later(20), reason: "leak" });
     for (const [index, digit] of ["e", "f"].entries()) {
-      await managers.store.quarantine.add(request(digit.repeat(64), { class: "unqualified", at: later(index) }));
+      await add(digit.repeat(64), { class: "unqualified", at: later(index) });
     }
     const found = await managers.store.quarantine.list({ host: "127.9.0.8", limit: 1 });
     expect(found.items.map(({ requestId }) => requestId)).toEqual(["d5".repeat(32)]);
@@ -90,7 +92,7 @@ describe("quarantine", () => {
   });
 
   test("notes are stored with a request, with their author", async () => {
-    await managers.store.quarantine.add(request("a6".repeat(32)));
+    await add("a6".repeat(32));
     expect(await managers.store.quarantine.addNote("a6".repeat(32), { at, by: "ada", text: "looks odd" })).toBe(true);
     expect((await managers.store.quarantine.get("a6".repeat(32)))?.notes).toEqual([
       { at: at.toISOString(), by: "ada", text: "looks odd" },
@@ -301,8 +303,7 @@ describe("screening", () => {
       expiresAt: null,
     });
     expect(await managers.store.screening.signatures()).toMatchObject([{ id: "s1", stopped: 0 }]);
-    for (const digits of ["b1", "b2"])
-      await managers.store.quarantine.add(request(digits.repeat(32), { reason: "signature", signatureId: "s1" }));
+    for (const digits of ["b1", "b2"]) await add(digits.repeat(32), { reason: "signature", signatureId: "s1" });
     expect(await managers.store.screening.signatures()).toMatchObject([{ id: "s1", stopped: 2 }]);
     expect((await managers.store.screening.revokeSignaturesOf(requestId, later(2))).map(({ id }) => id)).toEqual([
       "s1",

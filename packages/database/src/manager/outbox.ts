@@ -284,10 +284,4 @@ export class OutboxRepository {
       take: limit,
     });
   }
-
-  /** Deletes deliveries that were sent or abandoned before `before`; returns how many. */
-  async prune(before: Date): Promise<number> {
-    const where = { state: { in: ["sent", "failed"] }, createdAt: { lt: before } };
-    return (await this.#client.alertDelivery.deleteMany({ where })).count;
-  }
 }

@@ -92,11 +92,6 @@ export type TransitionFailure =
   | { readonly code: "conflict"; readonly current: QuarantineRow };
 
 export class QuarantineRepository extends Repository {
-  /** Returns false, leaving the existing row unchanged, if the request id already exists. */
-  async add(request: NewQuarantinedRequest): Promise<boolean> {
-    return (await this.addAll([request])).length === 0;
-  }
-
   /** Returns the requests that were left out because their id already exists. */
   async addAll(requests: readonly NewQuarantinedRequest[]): Promise<NewQuarantinedRequest[]> {
     const data = requests.map((request) => ({

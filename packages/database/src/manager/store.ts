@@ -26,33 +26,10 @@ import { TrafficBucketRepository } from "./traffic-buckets.ts";
 
 const connectionsMax = 8;
 
-export interface ManagerStore {
-  readonly apiTokens: ApiTokenRepository;
-  readonly attributions: AttributionRepository;
-  readonly audit: AuditRepository;
-  readonly clients: ClientRepository;
-  readonly degrees: DegreeRepository;
-  readonly failures: FailureRepository;
-  readonly feed: FeedRepository;
-  readonly healthFigures: HealthFigureRepository;
-  readonly idempotencyKeys: IdempotencyKeyRepository;
-  readonly incidentGroups: IncidentGroupRepository;
-  readonly incidents: IncidentRepository;
-  readonly outbox: OutboxRepository;
-  readonly quarantine: QuarantineRepository;
-  readonly releaseApprovals: ReleaseApprovalRepository;
-  readonly openReviews: OpenReviewRepository;
-  readonly reviewJobs: ReviewJobRepository;
-  readonly rules: RuleRepository;
-  readonly screening: ScreeningRepository;
-  readonly settings: SettingRepository;
-  readonly subscriptions: SubscriptionRepository;
-  readonly trafficBuckets: TrafficBucketRepository;
-  close(): Promise<void>;
-}
+export type ManagerStore = Readonly<ReturnType<typeof openManagerStore>>;
 
 /** Connects lazily, and reconnects after a database restart. */
-export function openManagerStore(url: string): ManagerStore {
+export function openManagerStore(url: string) {
   const client = new PrismaClient({
     adapter: poolAdapter(url, connectionsMax, { isStamped: true }),
     transactionOptions,
@@ -79,6 +56,6 @@ export function openManagerStore(url: string): ManagerStore {
     settings: new SettingRepository(client),
     subscriptions: new SubscriptionRepository(client),
     trafficBuckets: new TrafficBucketRepository(client),
-    close: () => client.$disconnect(),
+    close: (): Promise<void> => client.$disconnect(),
   };
 }

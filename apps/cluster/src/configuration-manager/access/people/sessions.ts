@@ -49,8 +49,8 @@ export class ConsoleSessions implements JwksProvider, SessionDirectory {
     const reader = (await this.#database.isCurrent()) && this.#reader();
     if (!reader) return new Set(sessionIds);
     const now = new Date();
-    const found = await Promise.all(sessionIds.map((id) => reader.findSessionById(id, now)));
-    return new Set(sessionIds.filter((_id, index) => found[index] === null));
+    const areValid = await Promise.all(sessionIds.map((id) => reader.isSessionValid(id, now)));
+    return new Set(sessionIds.filter((_id, index) => !areValid[index]));
   }
 
   /** Undefined for an unknown or banned user, and until the database is created. */

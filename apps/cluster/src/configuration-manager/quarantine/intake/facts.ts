@@ -7,6 +7,7 @@
  *
  * Events about many requests come in runs, such as a flood or a bulk decision. A run takes as many queries as one event.
  */
+import { WakeLoop } from "@redoubt/delivery";
 import { createHash } from "node:crypto";
 import { type ManagerOpening, type ManagerStore, payloadKeyOf } from "@redoubt/database";
 import {
@@ -84,7 +85,7 @@ export class FactIntake {
   readonly #parts: FactsParts;
   #cursor: Cursor | undefined;
   readonly #queue = new FactQueue();
-  #isWorking = false;
+  readonly #loop = new WakeLoop(async () => void (await this.#work().catch(this.#parts.onFailure)));
   /** Writes that must finish before their events are acknowledged. */
   #unfinished: Promise<unknown>[] = [];
 
@@ -95,7 +96,7 @@ export class FactIntake {
   open({ settings }: Pick<ManagerOpening, "settings">): void {
     const parsed = cursorSchema.safeParse(settings.get(SETTING));
     this.#cursor = parsed.success ? parsed.data : { number: 0, at: 0 };
-    if (!this.#isWorking) void this.#work();
+    this.#loop.wake();
   }
 
   take(facts: readonly NumberedFact[], oldest = 1): void {
@@ -104,23 +105,16 @@ export class FactIntake {
       this.#parts.discard(fact.server, fact.incarnation, `check ${fact.check}, request ${fact.requestId}`);
     }
     this.#queue.add(facts, oldest);
-    if (!this.#isWorking) void this.#work();
+    this.#loop.wake();
   }
 
   async #work(): Promise<void> {
-    this.#isWorking = true;
-    try {
-      while (this.#cursor) {
-        const { facts, hasRead } = this.#queue.take(this.#cursor, BATCH_MAX);
-        // A cursor from an earlier journal would acknowledge unread events.
-        if (!hasRead) break;
-        for (const run of runsOf(facts)) await this.#record(run);
-        await this.#acknowledge(this.#cursor);
-      }
-    } catch (error) {
-      this.#parts.onFailure(error);
-    } finally {
-      this.#isWorking = false;
+    while (this.#cursor) {
+      const { facts, hasRead } = this.#queue.take(this.#cursor, BATCH_MAX);
+      // A cursor from an earlier journal would acknowledge unread events.
+      if (!hasRead) break;
+      for (const run of runsOf(facts)) await this.#record(run);
+      await this.#acknowledge(this.#cursor);
     }
   }
 

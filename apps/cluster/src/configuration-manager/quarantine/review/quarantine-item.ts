@@ -224,7 +224,6 @@ function replayOf(row: QuarantineRow, { hops, check }: Evidence): QuarantineItem
   const [outcome, words] = SHADOW_OUTCOMES[last.judgement];
   const servers = [...new Set(runs.map(({ server }) => server))];
   return {
-    at: row.at.toISOString(),
     outcome: last.judgement === "malformed" && row.reason === "crash" ? "crashed again" : outcome,
     executionServer: servers.join(", "),
     check: last.judgement === "malformed" ? check : null,

@@ -68,26 +68,28 @@ async function open(): Promise<Quarantine> {
 
 const add = (number: number, fields: Partial<NewQuarantinedRequest> = {}) =>
   manager.database.answering((store) =>
-    store.quarantine.add({
-      requestId: idOf(number),
-      attempt: 0,
-      operation: "pay",
-      title: "Pay 7",
-      client: "ada",
-      host: "127.9.0.1",
-      reason: "rule",
-      check: "large",
-      class: "malformed",
-      severity: "low",
-      detail: {},
-      held: true,
-      payload: Buffer.from(`{"amount":${number}}`),
-      at: new Date(number),
-      expiresAt: null,
-      signatureId: null,
-      ...classify({ reason: "rule", check: "large", detail: {}, ...fields }),
-      ...fields,
-    } as NewQuarantinedRequest),
+    store.quarantine.addAll([
+      {
+        requestId: idOf(number),
+        attempt: 0,
+        operation: "pay",
+        title: "Pay 7",
+        client: "ada",
+        host: "127.9.0.1",
+        reason: "rule",
+        check: "large",
+        class: "malformed",
+        severity: "low",
+        detail: {},
+        held: true,
+        payload: Buffer.from(`{"amount":${number}}`),
+        at: new Date(number),
+        expiresAt: null,
+        signatureId: null,
+        ...classify({ reason: "rule", check: "large", detail: {}, ...fields }),
+        ...fields,
+      } as NewQuarantinedRequest,
+    ]),
   );
 
 beforeAll(async () => {

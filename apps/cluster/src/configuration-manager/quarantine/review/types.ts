@@ -204,7 +204,6 @@ export interface SimilarRequest {
 
 /** Result of running the request again in isolation on the state at its place in the version chain (docs/internals/protocol.md §6). */
 export interface ShadowRun {
-  at: string;
   outcome: "failed again" | "passed" | "crashed again" | "not run";
   executionServer: string | null;
   check: string | null;
