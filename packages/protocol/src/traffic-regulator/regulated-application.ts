@@ -55,8 +55,6 @@ export interface RegulatedApplication extends ApplicationPort {
   readonly hasUsers?: boolean;
   /** By object type: differs between two versions if one cannot use the indexes that the other maintains. */
   readonly indexLayout?: ReadonlyMap<string, string>;
-  /** Its workers can report and verify conflicts, limits and bugs of trusted code. */
-  readonly verifiesFailures?: boolean;
   /** The rule of the contract that an execution server's report names. */
   reportedConflict?(report: string): Conflict | undefined;
   /** The problem document of the refusal to which an operation maps a conflict. */

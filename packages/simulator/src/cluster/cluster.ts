@@ -167,7 +167,6 @@ const regulate = (
   validate: (operation, inputText) => (operation === "pay" ? paymentProblems(inputText) : []),
   derivedReads: new Set(derivesReads ? ["read"] : []),
   ...(application === "board" && { indexLayout: indexLayoutOf(boardOf(port.version).contract) }),
-  verifiesFailures: application === "board",
   hasUsers: application === "board" || isPublic === true,
   ...(isPublic && { ordinaryInputs: (_operation: string, inputText: string) => ordinaryPayments(inputText) }),
   genesisObjects:

@@ -1,7 +1,7 @@
 /** Each kind of failure costs what its row says. */
 import { type Conflict, confirmedBug, type Failure, failureReply } from "@redoubt/shared";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { application, type Dispatched, fails, PASS, SERVERS, Stage } from "../stage.test-support.ts";
+import { application, type Dispatched, fails, PASS, Stage } from "../stage.test-support.ts";
 import { FAILURE_COSTS } from "./failure-costs.ts";
 import { Restrictions } from "./restrictions.ts";
 
@@ -11,7 +11,7 @@ const THROWN: Failure = { kind: "bug", check: "thrown", detail: "TypeError: secr
 const TAKEN = { type: "urn:redoubt:shop:taken", title: "Taken", status: 410, detail: "It is gone." };
 
 function stageOf(wanted = {}, features = {}): Stage {
-  return new Stage(wanted, { application: { ...application, verifiesFailures: true, ...features } });
+  return new Stage(wanted, { application: { ...application, ...features } });
 }
 
 const send = (stage: Stage, key: string, operation = "put") =>
@@ -118,13 +118,6 @@ describe("a failure that testers verify", () => {
     const exchange = verify(mapped, "k", CONFLICT);
     expect([mapped.status(exchange), bodyOf(mapped, exchange)]).toEqual([410, TAKEN]);
   });
-
-  test("is not believed under a bundle whose testers do not look at it", () => {
-    const stage = stageOf({}, { verifiesFailures: false });
-    verify(stage, "k", THROWN);
-    expect(lastOrder(stage)?.verifiesFailures).toBeUndefined();
-    expect(stage.factsOf("quarantined")).toEqual([]);
-  });
 });
 
 describe("a bug in a request that may have to run again", () => {
@@ -183,7 +176,7 @@ describe("a failure that only execution servers report", () => {
     ["reportedLimit", "oversize", "ticket/1 has 300000 bytes", 422],
     ["handlerError", "thrown", "TypeError", 500],
   ] as const)("%s: %s, %s", (kind, reason, detail, status) => {
-    const stage = stageOf({}, { verifiesFailures: false });
+    const stage = stageOf();
     const dispatched = send(stage, "k");
     const cost = costOf(stage, () => {
       stage.executionFailed(dispatched, reason, [], detail);

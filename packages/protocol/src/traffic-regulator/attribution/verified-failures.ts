@@ -12,17 +12,12 @@ const VERIFIED: Mode = { verifiesFailures: true };
 const WITH_OPEN_BUGS: Mode = { verifiesFailures: true, keepsBugsOpen: true };
 const ALL_OPEN: Mode = { ...WITH_OPEN_BUGS, keepsViolationsOpen: true };
 
-/**
- * All servers must be able to, or the shadow run of one would pass where another has reported, and convict it. Redoubt's own
- * operations rely on being closed when they fail.
- */
-export const verifiesFailures = (regulator: AttributionContext, { record, internal }: PendingRequest): boolean =>
-  applicationOf(regulator, record).verifiesFailures === true &&
-  internal !== "genesis" &&
-  !record.operation.startsWith("$");
+/** Redoubt's own operations rely on being closed when they fail. */
+export const verifiesFailures = ({ record, internal }: PendingRequest): boolean =>
+  internal !== "genesis" && !record.operation.startsWith("$");
 
 export function failureModeOf(regulator: AttributionContext, request: PendingRequest): Mode {
-  if (!verifiesFailures(regulator, request)) return REPORTED;
+  if (!verifiesFailures(request)) return REPORTED;
   const { record, internal } = request;
   // No outsider can send these at will. Any other violation is final, or exploits could roll back the version that stops them.
   if (internal !== undefined || record.released === true || isSystemPrincipal(record.clientId)) return ALL_OPEN;

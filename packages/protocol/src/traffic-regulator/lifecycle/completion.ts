@@ -2,7 +2,7 @@
  * Removes a request from L3. It moves to L2 with its reply, to L1 (`quarantining.ts`), or to no log if it had no attempt.
  * The record is journalled before the response is sent.
  */
-import { type Digest, isEndUser, ZERO_DIGEST } from "@redoubt/shared";
+import { type Digest, failureIn, isEndUser, ZERO_DIGEST } from "@redoubt/shared";
 import { faultsToleratedBy } from "../../quorum.ts";
 import { clearSuspicion, considerAudit, judgeDivergenceNow, noteInTime } from "../attribution/index.ts";
 import { append, isPrimary, publish, respond } from "../context.ts";
@@ -10,7 +10,7 @@ import { laneFullResponse, noteVerified } from "../learning/index.ts";
 import { type Completion, noteAnswered, type PendingRequest, type VerifiedEntry } from "../logs/index.ts";
 import { problemResponse } from "../problems.ts";
 import type { RespondEffect, VerifiedRecord } from "../types.ts";
-import { endFailedRead, noteVerifiedFailure, verifiedFailureOf } from "./confirmed-failures.ts";
+import { endFailedRead, noteVerifiedFailure } from "./confirmed-failures.ts";
 import { dispatchOldest, dispatchWaiting, isReleasedByReviewer } from "./dispatch.ts";
 import { advanceGenesis } from "./genesis.ts";
 import { endQuarantined } from "./quarantining.ts";
@@ -48,7 +48,7 @@ function endVerified(
   ending: Extract<Completion, { kind: "reply" }>,
 ): void {
   const { requestId, record } = request;
-  const failure = verifiedFailureOf(regulator, request, ending.reply);
+  const failure = failureIn(ending.reply);
   const { status, bodyText } = failure
     ? noteVerifiedFailure(regulator, request, failure)
     : (splitReply(ending.reply) ?? UNREADABLE);

@@ -3,18 +3,9 @@
  * t+1 members. Only trusted code decided, so no server is discarded, nobody is sanctioned, and nothing is learned. The
  * masters need not close its ID: the entry is its outcome, and a read has no effect.
  */
-import {
-  type Failure,
-  type FailureEntry,
-  failureIn,
-  POLICY_CHECK,
-  READ_ENDED_THREAD,
-  type ReadFailure,
-  trimOldest,
-} from "@redoubt/shared";
+import { type Failure, POLICY_CHECK, READ_ENDED_THREAD, type ReadFailure, trimOldest } from "@redoubt/shared";
 import { TokenBucket } from "../../token-bucket.ts";
 import {
-  applicationOf,
   conflictResponse,
   errorResponse,
   FAILURE_COSTS,
@@ -41,13 +32,6 @@ const OF_READS = new Map<string, FailureKind>([
   [READ_ENDED_THREAD, "readHang"],
   [POLICY_CHECK, "violation"],
 ]);
-
-/** The testers of an older bundle pass a refusal whatever else its text holds. */
-export const verifiedFailureOf = (
-  regulator: LifecycleContext,
-  { record }: PendingRequest,
-  reply: string,
-): FailureEntry | undefined => (applicationOf(regulator, record).verifiesFailures ? failureIn(reply) : undefined);
 
 /** Counts or quarantines it. A request that is not quarantined stays in L3, and the caller logs the response. */
 export function noteVerifiedFailure(regulator: LifecycleContext, request: PendingRequest, failure: Failure): Response {

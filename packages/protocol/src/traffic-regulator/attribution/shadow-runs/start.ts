@@ -75,7 +75,7 @@ export function startRun(
     testers,
     expiresAt: Math.trunc(regulator.step.wall) + timeoutMs,
   });
-  const mode = verifiesFailures(regulator, request) && ({ verifiesFailures: true } as const);
+  const mode = verifiesFailures(request) && ({ verifiesFailures: true } as const);
   const order = { kind: "shadowRun", run, ticket, input: record.inputText, reads, ...mode } as const;
   shadows.start({
     run,
