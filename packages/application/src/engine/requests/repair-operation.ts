@@ -1,6 +1,6 @@
 /**
  * The built-in operation that writes a part of a repair. Its input lists the exact values, so the ticket covers them. It
- * needs only the contract, and therefore works with bundles of any release.
+ * needs only the contract, and therefore works with every deployed version.
  */
 import {
   canonicalJson,
