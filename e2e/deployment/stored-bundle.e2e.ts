@@ -59,7 +59,7 @@ const kept = check("the same bundle serves, and no write is lost or held against
 });
 
 if (hasPolicies(RELEASE))
-  check("an anonymous caller can no longer read a ticket that has no owner", async () => {
+  check("an anonymous caller cannot read a ticket that has no owner", async () => {
     const { leaked } = await upgraded();
     expect([leaked, await anonymousStatus("unassigned"), await anonymousStatus("public")]).toEqual([200, 404, 200]);
   });
@@ -76,7 +76,8 @@ check("its history is checked, and a rollback to it keeps a newer field", [kept]
   };
   await deploy(2);
   await run("put", { id: "n1", note: { ...noteOf("second"), colour: "red" } });
-  await cluster.redoubt("app", "rollback", "--accept", "access:due");
+  const { consents } = (await cluster.redoubt("app", "versions")).rollback;
+  await cluster.redoubt("app", "rollback", ...consents.flatMap(({ accept }: Json) => ["--accept", accept]));
   const { versions } = await cluster.redoubt("app", "versions");
   const serving = await current();
   expect(versions.find((each: Json) => each.hash === serving).version).toBe(1);
