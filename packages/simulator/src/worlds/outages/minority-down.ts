@@ -148,7 +148,8 @@ const emptyLists: SeededAdversaryFactory = () => ({
 
 /**
  * The end of a suspension is decided just before a settlement that relies on it, and the settlement is then slow. A
- * regulator that used the shortcut at once would release batches that this settlement aborts.
+ * regulator that used the shortcut at once would release batches that this settlement aborts. In the odd seeds it also
+ * hears of the settlement late.
  */
 function resumedDuringSettlement(plan: WorldPlan): WorldPlan {
   const masters = names("state-master", 3);
@@ -164,12 +165,13 @@ function resumedDuringSettlement(plan: WorldPlan): WorldPlan {
     // The masters open an epoch for a member that has restarted, and the regulator does not hear of it.
     stage.later(100, () => stage.crash("state-replica-3", 5, "killed"));
     stage.later(250, () => {
-      mends.push(stage.lose("stream"));
+      const mendStream = stage.lose("stream");
       mendRegulator();
       slowDisks(130);
       mendClaims();
       primary?.crashAfter(0, "append", () => {
         stage.later(2, mendLists);
+        stage.later(plan.seed % 2 === 0 ? 60 : 1_200, mendStream);
         stage.later(10, () => slowDisks(600));
         stage.later(300, () => followers.map((host) => host.healDisk()));
         for (const mend of mends) stage.later(1_200, mend);
