@@ -8,7 +8,8 @@ import type { Stage } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";
 import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";
-import { calm, crowd } from "./crowds.ts";
+import { when } from "../placement-watch.ts";
+import { calm, crowd, scripted } from "./crowds.ts";
 
 const [FAULTY, PASSING] = ["state-replica-2", "state-replica-3"];
 const RESTART = { kind: "crash", servers: ["traffic-regulator-1"], atMs: 900, lastsMs: 50 } as const;
@@ -60,15 +61,28 @@ export function releasedThenWithheld(usual: WorldPlan): WorldPlan {
   const plan = splitVote(usual);
   const safetyPhaseMs = 9_000;
   let isReplaced = false;
-  // The successor's logs end just after the request's admission in the odd seeds, and just before it in the others.
-  const failOver = ({ takeOver, hosts }: Stage): void => {
-    const records = hosts.get("traffic-regulator-1")?.disk.records ?? [];
-    const admitted = records.findIndex((record) => (record as { operation?: string }).operation === "transfer");
-    takeOver("killed");
-    hosts.get("traffic-regulator-2")?.disk.copy(records.slice(0, admitted + (usual.seed % 2)));
+  // It fails between the replies, so the other clients of the batch retry. The successor's logs lack these requests.
+  const failOver = (stage: Stage): void => {
+    const first = stage.hosts.get("traffic-regulator-1");
+    const admitted = () =>
+      first?.disk.records.findIndex((each) => (each as { operation?: string }).operation === "transfer") ?? -1;
+    const takeOver = (): void => {
+      stage.takeOver("killed");
+      stage.hosts.get("traffic-regulator-2")?.disk.copy(first?.disk.records.slice(0, admitted() - 8) ?? []);
+    };
+    when(
+      stage,
+      () => admitted() >= 0,
+      () => first?.crashAfter(1 + (usual.seed % 7), "respond", takeOver),
+    );
   };
   return {
-    ...withScripts(plan, [900, failOver], [safetyPhaseMs, () => (isReplaced = true)]),
+    ...withScripts(plan, [0, failOver], [safetyPhaseMs, () => (isReplaced = true)]),
+    // Deposits to separate accounts share a batch with the transfer.
+    clients: scripted(crowd(8, 4, 200), (account, turn) =>
+      account === 4 && turn === 2 ? ["transfer", { from: 8, to: 9, amount: 1 }] : ["deposit", { account, amount: 1 }],
+    ),
+    executionMs: [0.4, 0.4],
     behavioursOf: (server) => (server === FAULTY ? [twoFaced] : []),
     objects: (tester, test) => plan.objects?.(tester, test) === true && !(isReplaced && tester === FAULTY),
     safetyPhaseMs,
