@@ -16,8 +16,8 @@ groups:
       - alert: RedoubtAbsent
         expr: |
           (
-            group by (job, namespace, service) (last_over_time(up{job="redoubt"}[1d]))
-            unless group by (job, namespace, service) (up{job="redoubt"})
+            group by (job, cell, namespace, service) (last_over_time(up{job="redoubt"}[1d]))
+            unless group by (job, cell, namespace, service) (up{job="redoubt"})
           )
           or on () absent(up{job="redoubt"})
         for: 1m
@@ -112,7 +112,7 @@ groups:
         annotations:
           summary: "{{ $value }} requests wait for an answer"
       - alert: RedoubtQuarantined
-        expr: sum(increase(redoubt_quarantined_requests_total[5m])) > 0
+        expr: sum by (cell) (increase(redoubt_quarantined_requests_total[5m])) > 0
         labels: { severity: warning }
         annotations:
           summary: Requests were quarantined

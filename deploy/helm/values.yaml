@@ -53,6 +53,10 @@ clients:
     className: ""
     tlsSecret: ""
     annotations: {}
+  # HTTPRoutes of the Gateway API send these host names from those Gateways to this release.
+  gateway:
+    hostnames: []
+    parentRefs: []
 
 # The HTTPS port of the console, the administration API and the metrics.
 admin:

@@ -4,4 +4,6 @@ scrape_configs:
     scrape_interval: 5s
     static_configs:
       - targets: ["127.0.0.1:7403"]
+        # With several clusters, add a target with its own name for each.
+        labels: { cell: main }
 rule_files: [redoubt.rules.yml]

@@ -99,7 +99,8 @@ export const fullParts = [
   { name: "drills", minutes: 60, e2e: "containment/drills" },
   // Five replicas under load use both cores, and a new one fetches its history slowly while no core is idle.
   { name: "joining", minutes: 20, e2e: "replication/joining" },
-  // These two compare the speed of one period with that of another.
+  // These three compare the speed of one period with that of another.
+  { name: "cells", minutes: 15, e2e: "hosts/cells" },
   { name: "import-export", minutes: 40, e2e: "storage/import-export" },
   { name: "index-builds", minutes: 100, e2e: "storage/index-builds" },
   { name: "attack", minutes: 24, unit: ATTACK_TESTS, env: LONG },

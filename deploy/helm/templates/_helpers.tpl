@@ -82,8 +82,8 @@ resources: { requests: { storage: {{ $size }} } }
 {{- if not (or $clients.tlsSecret $clients.trustedProxies) -}}
 {{- fail "clients.tlsSecret or clients.trustedProxies expected: client keys must not cross a network unencrypted" -}}
 {{- end -}}
-{{- if and $clients.ingress.host (not $clients.trustedProxies) -}}
-{{- fail "clients.trustedProxies: the ingress controller's addresses expected, or one attack blocks all of its clients" -}}
+{{- if and (or $clients.ingress.host ($clients.gateway).hostnames) (not $clients.trustedProxies) -}}
+{{- fail "clients.trustedProxies: the addresses of the ingress controller or Gateway expected, or one attack blocks all of its clients" -}}
 {{- end -}}
 profile: {{ .Values.profile }}
 {{- if kindIs "bool" .Values.drills }}

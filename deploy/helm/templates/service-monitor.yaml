@@ -11,8 +11,8 @@ spec:
     - port: admin
       path: /metrics
       scheme: https
-      # The job's name in deploy/prometheus/redoubt.rules.yml.
-      relabelings: [{ targetLabel: job, replacement: redoubt }]
+      # The alert rules and the dashboard use these labels.
+      relabelings: [{ targetLabel: job, replacement: redoubt }, { targetLabel: cell, replacement: {{ quote .Release.Name }} }]
       authorization: { credentials: { name: {{ quote .Values.serviceMonitor.tokenSecret }}, key: token } }
       tlsConfig:
         {{- if .Values.admin.tlsSecret }}
