@@ -30,7 +30,7 @@ export function registerAppAttack(app: Command): void {
     .description(
       "test how well the acceptance tests detect a compromised server: forges results in every known way and with mutants of execution.ts, reports what is accepted and suggests checks that would reject it. Also mutates guards, refusals and change functions, calls them as other users, and reports what no second check stops. Runs the application's code on this machine, starting from scenarios.ts if present. Exits with 1 if a request violates a policy or meets a bug, a wrong state change or reply is accepted, a mutant gives access to another caller's data, or an operation never succeeds",
     )
-    .argument("<folder>", "folder with contract.ts, execution.ts and acceptance.ts", folderName)
+    .argument("<folder>", "folder with the application's contract.ts", folderName)
     .option("--seed <n>", "random seed; the same seed generates the same requests", wholeNumber(1), 1)
     .option("--cases <n>", "number of requests per operation", wholeNumber(4, CASES_MAX), 40)
     .option("--no-mutants", "skip the mutants of execution.ts and acceptance.ts")

@@ -16,7 +16,7 @@ export function registerAppCandidate(app: Command): void {
   withCommonOptions(
     app
       .command("candidate")
-      .argument("[folder]", "folder with contract.ts, execution.ts and acceptance.ts; without it, show the candidate")
+      .argument("[folder]", "folder with the application's contract.ts; without it, show the candidate")
       .description("load a version that serves no requests, to replay quarantined requests on it")
       .option("--unload", "stop the candidate's workers and forget it", false)
       .option("--reason <text>", "reason to record in the audit log", "requested from the command line"),

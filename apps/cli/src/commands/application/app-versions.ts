@@ -42,7 +42,7 @@ export function registerAppVersions(app: Command): void {
   withCommonOptions(
     app
       .command("check")
-      .argument("<folder>", "folder with contract.ts, execution.ts and acceptance.ts")
+      .argument("<folder>", "folder with the application's contract.ts")
       .addOption(acceptOption())
       .description(
         "validate an application and check that it is compatible with the active version; exits with 1 if it cannot be deployed",
@@ -51,7 +51,7 @@ export function registerAppVersions(app: Command): void {
   withCommonOptions(
     app
       .command("deploy")
-      .argument("<folder>", "folder with contract.ts, execution.ts and acceptance.ts")
+      .argument("<folder>", "folder with the application's contract.ts")
       .option(
         "--trial <n>",
         "length of the trial (canary) period in requests, during which the circuit breaker counts all failures together",

@@ -22,7 +22,7 @@ const LOG_POLL_MS = 200;
 export function registerDev(program: Command): void {
   program
     .command("dev")
-    .argument("[folder]", "folder with contract.ts, execution.ts and acceptance.ts", ".")
+    .argument("[folder]", "folder with the application's contract.ts", ".")
     .description("run an application in a development cluster and redeploy it whenever a file changes")
     .option("--port-base <n>", "first port of a block of 100 (default at the first start: 7400)", wholeNumber(0))
     .option("--data <dir>", `data folder, kept between runs (default: ${DATA} in the application's folder)`)
