@@ -1,6 +1,6 @@
 /** `redoubt quarantine decision`: decisions, and what became of each request. */
 import { setTimeout as pause } from "node:timers/promises";
-import { type Command } from "commander";
+import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
 import { type CommonOptions, subcommand, wholeNumber, withCommonOptions } from "../shared-options.ts";
