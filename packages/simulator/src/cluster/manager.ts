@@ -4,14 +4,7 @@
  * and trusted as in the fault model; the real manager is tested on a real cluster.
  */
 import { faultsToleratedBy } from "@redoubt/protocol";
-import {
-  type AnyMessage,
-  type ApplicationChoice,
-  type Component,
-  type RegulatorFact,
-  type RequestId,
-  type ServerName,
-} from "@redoubt/shared";
+import type { AnyMessage, ApplicationChoice, Component, RegulatorFact, RequestId, ServerName } from "@redoubt/shared";
 import type { SeededRandom } from "../random.ts";
 
 /** The share of released replies audited in the basic profile; high, so that every world has some. */

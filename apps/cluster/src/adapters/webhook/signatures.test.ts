@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 import { expect, it } from "vitest";
-import { RequestFields } from "../http/request-fields.ts";
+import type { RequestFields } from "../http/request-fields.ts";
 import { verifyWebhook } from "./signatures.ts";
 
 const SECONDS = 1_614_265_330;
@@ -32,7 +32,7 @@ it.each(CASES)("verifies the scheme %s", (scheme, secret, text, headers) => {
   const passes = ({ secrets = [other, secret], body = text as string, lateSeconds = 0, fields = {} }) =>
     verifyWebhook(
       { scheme, secrets, toleranceSeconds: 300, now: (SECONDS + lateSeconds) * 1_000 },
-      { ...new RequestFields(), ...headers, ...fields },
+      { ...headers, ...fields },
       Buffer.from(body),
     ).ok;
   expect([passes({}), passes({ lateSeconds: 300 })]).toEqual([true, true]);

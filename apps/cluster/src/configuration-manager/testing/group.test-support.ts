@@ -3,7 +3,6 @@ import type { ServerComponent } from "@redoubt/protocol";
 import { DisruptionGate, type GateParts } from "../membership/disruption-gate.ts";
 
 const LETTERS: Record<string, object> = {
-
   up: {},
   down: { state: "down" },
   starting: { state: "starting" },
@@ -22,9 +21,8 @@ const LETTERS: Record<string, object> = {
 export function gateOver(groups: Partial<Record<ServerComponent, string>>, primaryCounters: object = {}) {
   const views = Object.entries({ "state-master": "uuu", ...groups }).flatMap(([component, letters]) =>
     [...letters].map((letter, index) => {
-      const { counters, ...fields } = Object.entries(LETTERS).find(([name]) => name[0] === letter)?.[1] as {
-        counters?: object;
-      };
+      const described = Object.entries(LETTERS).find(([name]) => name[0] === letter);
+      const [, { counters, ...fields }] = described as [string, { counters?: object }];
       const role = index === letters.search(/[^dsj]/) ? "primary" : "backup";
       const health = { incarnation: "1.a", role, counters: { ...primaryCounters, ...counters } };
       const placed = { server: `${component}-${index + 1}`, component, node: "node-1", incarnation: "1" };
