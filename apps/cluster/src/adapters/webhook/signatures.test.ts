@@ -1,6 +1,5 @@
 import { createHmac } from "node:crypto";
 import { expect, it } from "vitest";
-import type { RequestFields } from "../http/request-fields.ts";
 import { verifyWebhook } from "./signatures.ts";
 
 const SECONDS = 1_614_265_330;
