@@ -56,7 +56,7 @@ function checkData(cluster: LocalCluster, stored: Contents, started: Need): Need
   });
 }
 
-function checkRecords(cluster: LocalCluster, stored: Contents, started: Need): void {
+function checkRecords(cluster: LocalCluster, stored: Contents, format: number, started: Need): void {
   const { api, caller } = cluster;
   check("the regulator and the manager have its quarantined requests", [started], async () => {
     const { entries } = await api.requests.log.query({ log: "L1" });
@@ -68,7 +68,8 @@ function checkRecords(cluster: LocalCluster, stored: Contents, started: Need): v
     for (const { requestId } of items) await api.quarantine.item.query({ requestId });
     if (stored.released)
       expect((await api.quarantine.item.query({ requestId: stored.released })).state).toBe("released");
-    expect(await api.incidents.groups.query({ limit: 100 })).not.toEqual([]);
+    // The first release did not group incidents.
+    if (format > 1) expect(await api.incidents.groups.query({ limit: 100 })).not.toEqual([]);
   });
   check("its clients, blocks and rules apply", [started], async () => {
     expect((await api.clients.list.query()).map(({ client }) => client).sort()).toEqual(stored.clients.toSorted());
@@ -140,7 +141,7 @@ function checkRelease(commit: string, source: "backup" | "folder"): void {
     return `${seconds.toFixed(1)} s`;
   });
   const compared = checkData(cluster, stored, started);
-  checkRecords(cluster, stored, started);
+  checkRecords(cluster, stored, RELEASES[commit] as number, started);
   checkService(cluster, stored, [started, after([compared])]);
   checkMasters(cluster, "afterwards", [started]);
 }

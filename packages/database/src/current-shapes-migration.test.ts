@@ -51,7 +51,7 @@ const ASKED = { at, by: "ada", text: "asks for release: honest" };
 const ASK = { id: "release-1", rerun: true, count: 2 };
 const INCIDENT = { headline: { title: "Down" }, severity: "warning", subjects: ["node-1"] };
 const PLAN = { selected: ["a"], plan: { overlay: "\u0000 \\ \ud800" } };
-const NEWER_PLAN = { ...PLAN, kept: ["b"], start: { slot: 9 } };
+const NEWER_PLAN = { ...PLAN, kept: ["b"], start: "9.0" };
 
 const ROWS = {
   QuarantinedRequest: [
@@ -73,9 +73,9 @@ const ROWS = {
   ClusterSetting: [
     setting(
       "repairs",
-      [1, 2, 3].map((id) => ({ id, from: id < 3 ? { slot: id } : null })),
+      [1, 2, 3].map((id) => ({ id, from: id < 3 ? `${id}.0` : null })),
     ),
-    ...[PLAN, NEWER_PLAN].map((plan, index) => setting(`document:repair.${index + 1}`, JSON.stringify(plan))),
+    ...[PLAN, NEWER_PLAN, PLAN].map((plan, index) => setting(`document:repair.${index + 1}`, JSON.stringify(plan))),
   ],
 };
 
@@ -128,5 +128,9 @@ test("an incident without findings gets its headline as one", async () => {
 
 test("a repair's plan gets its start, and keeps every value", async () => {
   const plans = await read("ClusterSetting", "key LIKE 'document:%'");
-  expect(plans.map(({ value }) => JSON.parse(value))).toEqual([{ ...PLAN, kept: [], start: { slot: 1 } }, NEWER_PLAN]);
+  expect(plans.map(({ value }) => JSON.parse(value))).toEqual([
+    { ...PLAN, kept: [], start: "1.0" },
+    NEWER_PLAN,
+    { ...PLAN, kept: [] },
+  ]);
 });

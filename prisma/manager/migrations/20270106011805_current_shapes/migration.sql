@@ -53,6 +53,9 @@ UPDATE "IncidentGroup"
 
 -- A repair's plan is JSON in a string, which jsonb may be unable to hold. So these go first, where a later key overrides them.
 UPDATE "ClusterSetting" AS plan
-   SET "value" = to_jsonb('{"kept":[],"start":' || (repair->'from')::text || ',' || substr(plan."value" #>> '{}', 2))
-  FROM "ClusterSetting" AS list, jsonb_path_query(list."value", '$[*] ? (@.from.type() == "object")') AS repair
- WHERE list."key" = 'repairs' AND plan."key" = 'document:repair.' || (repair->>'id');
+   SET "value" = to_jsonb('{"kept":[],' || coalesce((
+         SELECT '"start":' || (repair->'from')::text || ','
+           FROM "ClusterSetting" AS list, jsonb_path_query(list."value", '$[*] ? (@.from != null)') AS repair
+          WHERE list."key" = 'repairs' AND plan."key" = 'document:repair.' || (repair->>'id') LIMIT 1), '')
+       || substr(plan."value" #>> '{}', 2))
+ WHERE plan."key" LIKE 'document:repair.%';
