@@ -69,7 +69,7 @@ const sharingFullParts = [
   { name: "degrees-changed", minutes: 40, e2e: "replication/change-degrees", aliases: ["degrees-staged"] },
   { name: "degrees-from-one", minutes: 12, e2e: "replication/degrees-from-one" },
   { name: "degrees-around-dead", minutes: 20, e2e: "replication/shrink-around-dead" },
-  { name: "planned-steps", minutes: 20, e2e: "replication/planned-steps" },
+  { name: "planned-steps", minutes: 15, e2e: "replication/planned-steps" },
   { name: "rejuvenation", minutes: 24, e2e: "replication/rejuvenation" },
   { name: "confinement", minutes: 10, e2e: "sandbox/confinement" },
   { name: "isolation", minutes: 10, e2e: "sandbox/isolation" },
