@@ -10,9 +10,12 @@ test("a long step reports every three seconds until the work ends", async () => 
     async (progress) => {
       progress.step("saving", 9_000_000);
       vi.advanceTimersByTime(3_000);
-      progress.add(4_500_000);
-      vi.advanceTimersByTime(3_000);
-      progress.continueWith("saving files", 3_000_000);
+      for (let count = 0; count < 2; count++) {
+        progress.add(3_000_000);
+        vi.advanceTimersByTime(3_000);
+      }
+      progress.continueWith("saving files", 6_000_000);
+      progress.add(3_000_000);
       vi.advanceTimersByTime(3_000);
     },
   );
@@ -20,8 +23,9 @@ test("a long step reports every three seconds until the work ends", async () => 
   expect(lines).toEqual([
     "saving",
     "saving: 3 s",
-    "saving: 4.5 of 9.0 MB, 6 s, about 6 s left",
+    "saving: 3.0 of 9.0 MB, 6 s",
+    "saving: 6.0 of 9.0 MB, 9 s, about 3 s left",
     "saving files",
-    "saving files: 4.5 of 7.5 MB, 9 s, about 5 s left",
+    "saving files: 9.0 of 12.0 MB, 12 s",
   ]);
 });

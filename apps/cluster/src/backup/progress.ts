@@ -42,7 +42,11 @@ export class Progress {
    */
   continueWith(text: string, remainingBytes?: number): void {
     this.#step = text;
-    if (remainingBytes !== undefined) this.#totalBytes = this.#doneBytes + remainingBytes;
+    if (remainingBytes !== undefined) {
+      this.#totalBytes = this.#doneBytes + remainingBytes;
+      // The countdown would take the correction for a change of pace.
+      this.#countdown = new Countdown();
+    }
     this.print(text);
   }
 

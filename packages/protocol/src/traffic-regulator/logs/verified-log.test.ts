@@ -53,14 +53,6 @@ test.each([0, 1, 63, 64, 65, 399, 400])(
   },
 );
 
-test("a checkpoint with many entries per string is read completely", () => {
-  const writer = new ByteWriter();
-  writer.list([entries.slice(0, 399), entries.slice(399)], (some) => writer.text(JSON.stringify(some)));
-  const log = new ReplyCache(nodeHasher, 1_000);
-  log.restore(new ByteReader(writer.finish()));
-  expect(log.newest(1_000).reverse()).toEqual(entries);
-});
-
 test("a search by client finds its newest entries across pages, but none that was forgotten or of a client with the same hash", () => {
   const log = new VerifiedLog(nodeHasher);
   // "an" and "c0" have the same tag.

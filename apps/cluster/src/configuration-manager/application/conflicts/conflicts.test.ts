@@ -171,7 +171,7 @@ test("a request for an unreadable object counts once, however many testers repor
   expect(report).not.toHaveBeenCalled();
 });
 
-test("a health report stays valid with counts of an unknown kind", () => {
+test("a health report carries counts of known kinds only", () => {
   const server = "traffic-regulator-1";
   const base = { kind: "serverHealth", server, incarnation: "a", pid: 1, ready: true, role: "primary", counters: {} };
   const operationsOf = (conflicts: unknown[]): unknown =>
@@ -180,5 +180,5 @@ test("a health report stays valid with counts of an unknown kind", () => {
       server,
     )?.operations;
   expect(operationsOf([totalOf(3)])).toMatchObject({ conflicts: [totalOf(3)] });
-  expect(operationsOf([{ ...totalOf(3), kind: "later" }])).toEqual({ seconds: 1, operations: [] });
+  expect(operationsOf([{ ...totalOf(3), kind: "later" }])).toBeUndefined();
 });
