@@ -19,6 +19,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../adapters/journal/segments/segment-format.ts";
 import { HORIZON_FILE, SNAPSHOT_FILE } from "../adapters/journal/snapshot-files.ts";
+import { HISTORY_FOLDERS } from "../adapters/store/store-folder.ts";
 import { isServerId } from "../adapters/supervisor/index.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { fileError } from "./file-errors.ts";
@@ -29,6 +30,8 @@ export const CHECKPOINT_FILE = /^\d{16}\.checkpoint$/;
 /** The largest open segment that is read into memory; a segment has 8 MiB. */
 export const SEGMENT_BYTES_MAX = 64 * 1024 * 1024;
 const PIECE_BYTES = 1024 * 1024;
+
+const [, SWITCH_BEGUN, SWITCH_MOVING] = HISTORY_FOLDERS;
 
 const readAt = promisify(read);
 
@@ -59,7 +62,11 @@ export function releaseFiles(files: Iterable<HeldFile>): void {
 export function holdJournal(folder: string): Map<string, HeldFile> {
   const files = new Map<string, HeldFile>();
   try {
-    const names = readdirSync(folder).filter(isJournalFile).sort();
+    const entries = readdirSync(folder);
+    // While a joined replica switches journals, some files of either are elsewhere.
+    if (entries.includes(SWITCH_BEGUN) || entries.includes(SWITCH_MOVING))
+      throw new RefusedError(`${folder} is being replaced by its complete journal; try again while the replica runs`);
+    const names = entries.filter(isJournalFile).sort();
     const open = openSegmentOf(names);
     const mayBeDropped = names.some((name) => SNAPSHOT_FILE.test(name));
     for (const name of names)
