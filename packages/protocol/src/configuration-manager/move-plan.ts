@@ -80,7 +80,10 @@ const moved = (placement: readonly Placement[], { server, to }: Move): Placement
   placement.map((each) => (each.server === server ? { ...each, node: to } : each));
 
 /** Why this server cannot be moved now; undefined if it can. */
-export function moveObstacle(move: Pick<Move, "server" | "component">, situation: Omit<MoveSituation, "nodes">): Blocker | undefined {
+export function moveObstacle(
+  move: Pick<Move, "server" | "component">,
+  situation: Omit<MoveSituation, "nodes">,
+): Blocker | undefined {
   const [{ server, component }, { placement, ready }] = [move, situation];
   const others = without(placement, server).filter((each) => each.component === component);
   const missing = others.map((each) => each.server).filter((name) => !ready.includes(name));
@@ -117,7 +120,9 @@ export function logsObstacle(
   { server, component }: Pick<Move, "server" | "component">,
   { placement, ready, mayLoseLogs }: Omit<MoveSituation, "nodes">,
 ): Blocker | undefined {
-  const hasCopy = without(placement, server).some((each) => each.component === component && ready.includes(each.server));
+  const hasCopy = without(placement, server).some(
+    (each) => each.component === component && ready.includes(each.server),
+  );
   if (component !== "traffic-regulator" || mayLoseLogs || hasCopy) return undefined;
   return {
     sentence: `No running regulator has a copy of the request logs, blocks and signatures of ${server}.`,

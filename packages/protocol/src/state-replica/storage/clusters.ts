@@ -151,7 +151,9 @@ export class ClusterTable {
 
   /** True until every cluster has installed a newer epoch than it had at the restart. */
   awaitsEpoch(): boolean {
-    return [...this.#states.values()].some(({ readBarrier, installed }) => readBarrier > 0 && installed.epoch <= readBarrier);
+    return [...this.#states.values()].some(
+      ({ readBarrier, installed }) => readBarrier > 0 && installed.epoch <= readBarrier,
+    );
   }
 
   /** True while some cluster is still in the epoch it had at the restart. */

@@ -32,7 +32,8 @@ function clusterWith(...old: string[]) {
     degrees: { statusOf: () => ({ faultsToleratedNow: 2, faultsToleratedByDesign: 2 }), surge: { has: () => false } },
     gate: {
       causeOf: (name: string) => causes.get(name),
-      obstacleTo: ([name = ""]: string[]) => needed.has(name) ? { state: "blocked", detail: needed.get(name) } : undefined,
+      obstacleTo: ([name = ""]: string[]) =>
+        needed.has(name) ? { state: "blocked", detail: needed.get(name) } : undefined,
     },
     memory: { value: {}, changed: () => undefined },
   } as unknown as RejuvenationParts);

@@ -182,9 +182,7 @@ describe("a replica that is proved to lie", () => {
     expect([captured, rebuilds.get(LIAR)]).toEqual([[], undefined]);
     await expect
       .poll(() => timeline)
-      .toEqual([
-        `replacement is waiting: 1 other state-replica is ready, and 2 must be: ${FIRST} does not respond`,
-      ]);
+      .toEqual([`replacement is waiting: 1 other state-replica is ready, and 2 must be: ${FIRST} does not respond`]);
     view(FIRST).state = "up";
     await jobs.step();
     expect(captured).toEqual([LIAR]);

@@ -31,7 +31,10 @@ export function policyObstacle(
 }
 
 /** Why the cluster cannot do without the server now. An administrator cannot override the quorum. */
-export function safetyObstacle({ registry, membership, gate }: ConvictionParts, record: ConvictionRecord): string | undefined {
+export function safetyObstacle(
+  { registry, membership, gate }: ConvictionParts,
+  record: ConvictionRecord,
+): string | undefined {
   const { server, requestedBy } = record;
   if (membership.find(server)?.ended !== undefined) return "it is stopped; start it to have it replaced";
   const node = membership.nodeOf(server);

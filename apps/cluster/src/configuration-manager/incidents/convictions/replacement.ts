@@ -9,7 +9,8 @@ import type { ConvictionParts } from "./parts.ts";
 export type Progress = Pick<ConvictionRecord, "state" | "detail">;
 
 /** Only a proof justifies deleting data: a correct replica that loses its journal counts as a fault until it has caught up. */
-export const needsRebuild = ({ component, isProved }: ConvictionRecord): boolean => component === "state-replica" && isProved;
+export const needsRebuild = ({ component, isProved }: ConvictionRecord): boolean =>
+  component === "state-replica" && isProved;
 
 export const ISOLATING: Progress = { state: "isolating", detail: "its process is being frozen and archived" };
 

@@ -68,9 +68,7 @@ function joinsFromSnapshot({ registry }: EstimateParts, size: number): boolean {
   const replicas = registry.of("state-replica");
   const objects = typical(replicas, (counters) => counters.objects) ?? 0;
   const slots = typical(replicas, ({ appliedThrough = 0, horizonSlot = 0 }) => appliedThrough - horizonSlot) ?? 0;
-  const witnesses = replicas.filter(
-    (view) => holdsHistory(view) && view.health?.counters.lacksHistoryThrough === 0,
-  );
+  const witnesses = replicas.filter((view) => holdsHistory(view) && view.health?.counters.lacksHistoryThrough === 0);
   if (typical(registry.of("state-master"), ({ lacksOutcomes }) => lacksOutcomes)) return false;
   return (objects >= JOIN_LIMITS.objectsMin || slots >= JOIN_LIMITS.slotsMin) && witnesses.length >= majority(size);
 }
@@ -104,8 +102,7 @@ export function withCopyEstimate(
   planning: DegreePlanning,
 ): DegreePlanning & CopyEstimate {
   const targets = planning.steps.filter(({ action }) => action === "start").map(({ node }) => node);
-  if (!keepsState(component) || targets.length === 0)
-    return { ...planning, bytesToCopy: 0, copyMs: 0, disks: [] };
+  if (!keepsState(component) || targets.length === 0) return { ...planning, bytesToCopy: 0, copyMs: 0, disks: [] };
   const { copied, stored } = sizesOf(parts, component);
   // Until a replica has its history, it also has the snapshot and a second store, each about as large as the first.
   const isJoin = component === "state-replica" && joinsFromSnapshot(parts, planning.from.wanted + 2);
