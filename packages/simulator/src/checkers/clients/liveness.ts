@@ -25,12 +25,18 @@ export const checkLiveness: Checker = ({ operations, mayFrame = false }) => {
   return violations;
 };
 
-/** While a majority of every component is up, no request waits for the others to return. */
+const WAIT_MS_MAX = 15_000;
+
+/** While a majority of every component is up, no request waits long, or for the others to return. */
 export function checkServedBeforeHealing(
   { isServedBeforeHealing, safetyPhaseMs }: Pick<WorldPlan, "isServedBeforeHealing" | "safetyPhaseMs">,
   { operations }: Pick<Observation, "operations">,
 ): Violation[] {
-  const late = isServedBeforeHealing && operations.find(({ completedAt = Infinity }) => completedAt > safetyPhaseMs);
+  const late =
+    isServedBeforeHealing &&
+    operations.find(
+      ({ invokedAt, completedAt = Infinity }) => completedAt > Math.min(safetyPhaseMs, invokedAt + WAIT_MS_MAX),
+    );
   const detail = late && `operation ${late.id} (${late.operation} by ${late.client}) waited for a server that was down`;
   return detail ? [{ invariant: "liveness", detail }] : [];
 }

@@ -17,6 +17,8 @@ const APART_MS = 1_500;
 /** After the last crash. A restarted replica's requests for epochs back off for some seconds. */
 const RECOVERY_MS = 15_000;
 const END_MS = FIRST_CRASH_MS + CRASHES * APART_MS + RECOVERY_MS;
+/** On a network that loses messages, the clients need longer for all their requests. */
+const LOSSY_END_MS = END_MS + 10_000;
 const USUAL = { masters: 3, executionServers: 3 };
 
 const names = (component: string, count: number): ServerName[] =>
@@ -61,9 +63,10 @@ interface Meanwhile {
   readonly failsOver?: boolean;
   /** A spare replica joins, and may crash too. It takes the place of one that is down, or of one that is up. */
   readonly joins?: boolean;
+  readonly endMs?: number;
 }
 
-function minorityDown(plan: WorldPlan, { failsOver = false, joins = false }: Meanwhile): WorldPlan {
+function minorityDown(plan: WorldPlan, { failsOver = false, joins = false, endMs = END_MS }: Meanwhile): WorldPlan {
   const random = seededRandom(plan.seed).fork("minority down");
   const members = names("state-replica", 2 * plan.shape.faultsTolerated + 1);
   const all = names("state-replica", members.length + Number(joins));
@@ -73,7 +76,7 @@ function minorityDown(plan: WorldPlan, { failsOver = false, joins = false }: Mea
   ).flat();
   const up = all.filter((server) => !down.includes(server));
   const events: FaultEvent[] = [
-    { kind: "crash", servers: down, atMs: random.between(500, 900), lastsMs: END_MS },
+    { kind: "crash", servers: down, atMs: random.between(500, 900), lastsMs: endMs },
     ...crashes(random, up, failsOver),
   ];
   if (joins) {
@@ -81,7 +84,8 @@ function minorityDown(plan: WorldPlan, { failsOver = false, joins = false }: Mea
     const wanted = all.filter((server) => server !== leaving);
     events.push(script(FIRST_CRASH_MS + random.between(-500, 2_000), (stage) => stage.wantReplicas(wanted)));
   }
-  const world = { ...honest(plan, events), shape: { ...plan.shape, replicas: all.length, regulators: 2 } };
+  const shape = { ...plan.shape, replicas: all.length, regulators: 2 };
+  const world = { ...honest(plan, events), shape, safetyPhaseMs: endMs };
   return joins ? withJoins(world) : world;
 }
 
@@ -91,7 +95,7 @@ function minorityDown(plan: WorldPlan, { failsOver = false, joins = false }: Mea
  */
 export function withMinorityDown(plan: WorldPlan): WorldPlan {
   const random = seededRandom(plan.seed).fork("meanwhile");
-  const world = minorityDown(plan, { failsOver: random.chance(0.5), joins: random.chance(0.5) });
+  const world = minorityDown(plan, { failsOver: random.chance(0.5), joins: random.chance(0.5), endMs: LOSSY_END_MS });
   const later = (plan.faults?.events ?? [])
     .filter((event) => !((event.kind === "wipe" || event.kind === "bitFlips") && isReplica(event.server)))
     .map((event) => ({ ...event, atMs: FIRST_CRASH_MS + event.atMs }));

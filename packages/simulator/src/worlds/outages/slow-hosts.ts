@@ -5,8 +5,8 @@
  */
 import { componentOf, type ServerName } from "@redoubt/shared";
 import type { FaultEvent } from "../../faults/faults.ts";
-import { CALM } from "../../runtime/network.ts";
 import { seededRandom } from "../../random.ts";
+import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";
 
 const HICCUPS = 5;

@@ -5,8 +5,8 @@
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";
-import type { Host, HostEffect } from "../../runtime/host.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
+import type { Host, HostEffect } from "../../runtime/host.ts";
 import { namedClients, type WorldPlan } from "../../world-plan.ts";
 import { isPrimary } from "../placement-watch.ts";
 
