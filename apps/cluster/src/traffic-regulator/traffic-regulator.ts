@@ -14,12 +14,12 @@ import { readableFiles } from "../runtime/data-layout.ts";
 import { randomKeys } from "../runtime/random-keys.ts";
 import type { HealthPart, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { type ComponentBasis, openComponent, secureRandom } from "../server-base/component.ts";
-import { RegulatorStandby, type Takeover } from "./standby.ts";
 import { ClientListener } from "./client-listener.ts";
 import { followUserKeys, keyDeriver } from "./end-users/user-keys.ts";
 import { hasOthers, PrimaryRegulator } from "./primary.ts";
 import { RegulatorPeers } from "./regulator-peers.ts";
 import { ServedVersions } from "./served-versions.ts";
+import { RegulatorStandby, type Takeover } from "./standby.ts";
 import { startTracing, type Tracing } from "./tracing/start-tracing.ts";
 
 const VERIFIERS_MAX = 64;
@@ -31,7 +31,7 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
   const { server, settings } = basis;
   let role: Role | undefined;
   const versions = new ServedVersions(basis, (application) => role?.loaded(application));
-  const readUserKeys = followUserKeys(readableFiles(environment).userKey);
+  const readUserKeys = followUserKeys(readableFiles(environment).userKey, 10);
   const listener: ClientListener = new ClientListener({
     server,
     settings,

@@ -43,6 +43,10 @@ const TLS_HANDSHAKE = 0x16;
 /** Each byte of a chunked body may take this many on the wire, which is enough for chunks of one byte. */
 const CHUNKED_BYTES_PER_BYTE = 8;
 
+/** What `node:http` gets as the request line, by minor version. Neither the target nor another method affects the framing. */
+const linesOf = (method: string): Buffer[] => [0, 1].map((minor) => Buffer.from(`${method} / HTTP/1.${minor}\r\n`));
+const [HEAD_LINES, OTHER_LINES] = [linesOf("HEAD"), linesOf("POST")];
+
 /** What `node:http` takes for a socket. It reads and writes it synchronously. */
 class Channel extends Duplex {
   output = "";
@@ -189,9 +193,7 @@ export class MessageStream {
     this.#line = line;
     this.#stage = "head";
     this.#lastFourBytes = BLANK_LINE & 0xffff;
-    // Neither the method nor the target affects a request's framing.
-    const method = line.method === "HEAD" ? "HEAD" : "POST";
-    this.#channel.emit("data", Buffer.from(`${method} / HTTP/1.${line.isHttp10 ? 0 : 1}\r\n`));
+    this.#channel.emit("data", (line.method === "HEAD" ? HEAD_LINES : OTHER_LINES)[line.isHttp10 ? 0 : 1]);
     return undefined;
   }
 

@@ -116,11 +116,17 @@ export function readUserKeys(file: string): UserKeys {
 const isSuccessor = (next: UserKeys, keys: UserKeys): boolean =>
   next.generation >= keys.generation && next.digests.equals(keys.digests);
 
-/** Follows the file through rotations. Once it has been read, any other change to it is ignored. */
-export function followUserKeys(file: string): () => UserKeys {
+/**
+ * Follows the file through rotations. Once it has been read, any other change to it is ignored.
+ * @param recheckMs saves a system call in most requests, and must be far shorter than a step of a rotation
+ */
+export function followUserKeys(file: string, recheckMs = 0): () => UserKeys {
   let keys: UserKeys | undefined;
   let known = "";
+  let checkedAt = 0;
   return () => {
+    if (keys && performance.now() - checkedAt < recheckMs) return keys;
+    checkedAt = performance.now();
     const state = fileVersion(file);
     keys ??= readUserKeys(file);
     if (state === known) return keys;

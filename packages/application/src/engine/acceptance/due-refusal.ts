@@ -31,7 +31,8 @@ export function dueRefusal(
 ): DueRefusal | undefined {
   if (Object.keys(operation.refusals).length === 0) return undefined;
   const results = request.scope?.results ?? new Map<string, StepResult>();
-  const named = [...results.values()].flatMap((result) => (result.kind === "one" ? result.objects : []));
+  const named: string[] = [];
+  for (const result of results.values()) if (result.kind === "one") named.push(...result.objects);
   const unreadable = unreadableAmong(request, named);
   if (unreadable.length === 0 && !derivesRefusals(operation)) return undefined;
   const whole = viewOf(request.record, request.scope?.results, request.id);

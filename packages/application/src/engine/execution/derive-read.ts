@@ -17,7 +17,7 @@ import { checkPolicies } from "../policies/check-policies.ts";
 import { viewOf } from "../records/acceptance-view.ts";
 import type { AcceptanceApplication } from "../records/application.ts";
 import { exposedView } from "../records/exposure.ts";
-import { parseObject, type ParseObject } from "../records/parsed-objects.ts";
+import { type ParseObject, parseObject } from "../records/parsed-objects.ts";
 import type { AcceptanceRecord, OperationResult, PolicyNotes } from "../records/record.ts";
 import { recordOfStored, type StoredRecord } from "../records/stored-record.ts";
 import type { Scope } from "../scope/scope.ts";
@@ -86,7 +86,8 @@ function replyOf(
     ? { ...all, reads: all.reads.filter(({ object }) => !policy.lookups.has(object)) }
     : all;
   const routine = routines.get(operation.name);
-  const view = viewOf(record, results);
+  // The exposed view has data of its own, so only `accept` would use the whole objects.
+  const view = viewOf(record, policy?.exposed && !routine?.accept ? undefined : results);
   const request = { contract, policies, record, scope, lookedUp: all.reads };
   const due = dueRefusal(operation, routine, request);
   if (due?.unreadable) notes.unreadable = due.unreadable;

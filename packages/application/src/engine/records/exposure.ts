@@ -17,11 +17,11 @@ const pathsBelow = (paths: readonly string[], name: string): string[] =>
 
 function picked(value: unknown, paths: readonly string[]): unknown {
   if (!isObject(value)) return value;
-  const fields = Object.entries(value).flatMap(([name, field]) => {
-    if (paths.includes(name)) return [[name, field]];
-    const below = pathsBelow(paths, name);
-    return below.length > 0 ? [[name, picked(field, below)]] : [];
-  });
+  const fields: [string, unknown][] = [];
+  for (const name of Object.keys(value))
+    if (paths.includes(name)) fields.push([name, value[name]]);
+    else if (paths.some((path) => path[name.length] === "." && path.startsWith(name)))
+      fields.push([name, picked(value[name], pathsBelow(paths, name))]);
   return Object.fromEntries(fields);
 }
 

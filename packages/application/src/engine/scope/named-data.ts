@@ -13,11 +13,12 @@ export function namedData(results: ReadonlyMap<string, StepResult>, read: (objec
       data[name] = Object.assign([...result.values], { next: result.next });
       continue;
     }
-    const rows = result.objects.flatMap((object) => {
+    const rows: unknown[] = [];
+    for (const object of result.objects) {
       const value = read(object);
       if (typeof value === "object") names.set(value, object);
-      return value === null ? [] : [value];
-    });
+      if (value !== null) rows.push(value);
+    }
     if (result.kind === "page")
       data[name] = Object.assign(
         rows,
