@@ -14,6 +14,7 @@ import { Agents } from "./cluster/nodes/agents.ts";
 import { NodeRecords } from "./cluster/nodes/node-records.ts";
 import { restoreSettings } from "./cluster/settings/cluster-settings.ts";
 import { Incidents } from "./incidents/records/incidents.ts";
+import { ErasureLink } from "./links/erasure-link.ts";
 import { RegulatorLink } from "./links/regulator-link.ts";
 import { StateLink } from "./links/state-link.ts";
 import { CertificateIssuer, readMembershipKey } from "./membership/certificates.ts";
@@ -69,6 +70,16 @@ export function baseOf(
     }),
     regulator: new RegulatorLink({ cluster, server, memory, membership, registry }),
     state: new StateLink(server, membership, registry),
+    erasure: new ErasureLink({
+      sendToMasters: (message) => {
+        for (const master of membership.of("state-master")) server.send(master.server, message);
+      },
+      holders: () =>
+        [...membership.of("state-replica"), ...membership.of("traffic-regulator")].map(({ server }) => {
+          const view = registry.server(server);
+          return { server, counters: view?.state === "up" ? view.health?.counters : undefined };
+        }),
+    }),
     traffic: new TrafficView(feed, database),
     staff: new Staff(),
     consoleAddress: consoleAddressOf({ cluster, server, database }),

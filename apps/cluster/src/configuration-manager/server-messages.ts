@@ -8,7 +8,7 @@ import type { Replication } from "./replication-wiring.ts";
 import type { Security } from "./security-wiring.ts";
 
 export function serverMessagesOf(
-  { server, regulator, state, traffic }: Base,
+  { server, regulator, state, erasure, traffic }: Base,
   { holders }: Replication,
   { applications, storedData }: Application,
   { signatures }: Security,
@@ -61,6 +61,9 @@ export function serverMessagesOf(
         return;
       case "retentionStatus":
         storedData.retention.mover.take(received);
+        return;
+      case "erasureStatus":
+        erasure.take(received);
         return;
       case "stream":
         return;

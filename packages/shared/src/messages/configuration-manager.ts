@@ -1,4 +1,5 @@
 /** What the configuration manager receives, control messages aside. */
+import { type ErasureStatusMessage } from "./erasure.ts";
 import type { Attribution } from "../events/attribution.ts";
 import type { VersionReference } from "../change.ts";
 import type { Digest, Epoch, RequestId, ServerName, Slot } from "../ids.ts";
@@ -280,6 +281,8 @@ export type ToConfigurationManager =
         readonly end?: ChangeEnd;
         /** Set only for the version named by `bytesOf`. */
         readonly bytes?: string;
+        /** When its value was erased, in milliseconds since 1970. */
+        readonly erasedAt?: number;
       }[];
     }
   | {
@@ -300,4 +303,5 @@ export type ToConfigurationManager =
       readonly answer: unknown;
     }
   | RetentionStatusMessage
+  | ErasureStatusMessage
   | StreamMessage;

@@ -1,4 +1,5 @@
 /** What a state master receives. */
+import { type ErasureMessage } from "./erasure.ts";
 import type { NotPassed } from "../change.ts";
 import type { ChangeName, ClusterRange } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
@@ -223,6 +224,7 @@ export type ToStateMaster =
   | ChecksumsMessage
   | DamageMessage
   | RetentionMessage
+  | ErasureMessage
   | SnapshotTakenMessage
   | RequestEpochMessage
   | CloseMessage

@@ -67,7 +67,7 @@ const ROWS = {
     "state-replica": ["report", "promised", "fenced", "follow", "gap", "checksums", "damage", "snapshotTaken"],
     "acceptance-test-server": ["report", "follow"],
     "traffic-regulator": ["requestEpoch", "close", "outcomeOf", "claimPrimary", "askPrimary", "follow"],
-    "configuration-manager": ["claimPrimary", "follow", "metadataQuery", "changeMasters", "retention"],
+    "configuration-manager": ["claimPrimary", "follow", "metadataQuery", "changeMasters", "retention", "erasure"],
   },
   "configuration-manager": {
     "traffic-regulator": [
@@ -80,7 +80,7 @@ const ROWS = {
       "applicationStatus",
     ],
     "state-replica": ["objectDescription", "changesDescription", "historyRecords"],
-    "state-master": ["metadata", "stream", "storageEvents", "retentionStatus"],
+    "state-master": ["metadata", "stream", "storageEvents", "retentionStatus", "erasureStatus"],
   },
 } as const satisfies { [To in keyof MessagesTo]: Senders<MessagesTo[To]["kind"]> };
 

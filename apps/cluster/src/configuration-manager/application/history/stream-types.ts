@@ -24,6 +24,8 @@ export interface ChangeFacts {
   readonly input: string;
   /** The JSON of {status, body}. */
   readonly reply: string;
+  /** When its input and reply were erased. They are markers then, as erased values are (`erasedAtOf`). */
+  readonly erasedAt?: number;
 }
 
 /** Stored bytes. Null, with number 0, if the object has never existed. */
