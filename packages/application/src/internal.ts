@@ -5,7 +5,7 @@ export * from "./model/contract/contract-json.ts";
 export * from "./model/contract/effect-contract.ts";
 export { alternativesOf, fieldNamesOf, fieldSchemas, itemsOf, typesOf } from "./model/contract/json-schema.ts";
 export * from "./model/contract/http-contract.ts";
-export { OUTBOX_BATCH_MAX, OUTBOX_TYPE, PAYLOAD_TYPE, RESULT_TYPE } from "./model/contract/outbox.ts";
+export { isOutboxType, OUTBOX_BATCH_MAX, OUTBOX_TYPE, PAYLOAD_TYPE, RESULT_TYPE } from "./model/contract/outbox.ts";
 export { POLICY_ACTIONS } from "./model/contract/policy-contract.ts";
 export { operationTitle, requestTitle } from "./model/contract/title.ts";
 export { uniqueEntriesOf, type UniqueEntry } from "./model/contract/unique-entries.ts";

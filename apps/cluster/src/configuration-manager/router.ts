@@ -41,6 +41,7 @@ import { backupRoute } from "./cluster/backups/backup-relay.ts";
 import { backupProcedures } from "./cluster/backups/procedures.ts";
 import { jobProcedures } from "./cluster/jobs/procedures.ts";
 import { nodeProcedures } from "./cluster/nodes/procedures.ts";
+import { holdProcedures } from "./cluster/retention/holds/procedures.ts";
 import { retentionProcedures } from "./cluster/retention/procedures.ts";
 import { rotationProcedures } from "./cluster/rotation/procedures.ts";
 import { serverProcedures } from "./cluster/servers/procedures.ts";
@@ -163,6 +164,7 @@ export function administrationRouter(
     repairs: repairProcedures(application.repairs),
     requests: requestProcedures(requests),
     retention: retentionProcedures(retention),
+    holds: holdProcedures(application.storedData.holds),
     rotation: rotationProcedures(security.rotation),
     rules: ruleProcedures(rules),
     senders: senderProcedures(base.consoleAddress, alerts.senders, (channel) => alerts.retryNow(channel)),

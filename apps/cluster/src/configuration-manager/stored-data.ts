@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { NODE_REMOVED } from "@redoubt/protocol";
 import { messageOf } from "../archive/file-errors.ts";
 import { singleFlight } from "../runtime/async/promises.ts";
+import { idempotencyWindowOf } from "../runtime/configuration/idempotency-window.ts";
 import { Verifications } from "./application/data-export/verifications.ts";
 import { HistoryChecks } from "./application/history/checks.ts";
 import { HistoryReader } from "./application/history/reader.ts";
@@ -15,6 +16,7 @@ import type { BackupRelay } from "./cluster/backups/backup-relay.ts";
 import { Backups } from "./cluster/backups/backups.ts";
 import { JournalReports } from "./cluster/backups/journal-reports.ts";
 import { SpareData, type StoringComponent } from "./cluster/backups/spare-data.ts";
+import { Holds } from "./cluster/retention/holds/holds.ts";
 import { Retention } from "./cluster/retention/retention.ts";
 import type { Effects } from "./effects/effects.ts";
 import { holdsHistory } from "./membership/history-holders.ts";
@@ -82,8 +84,9 @@ export function storedDataOf(
     isDeploying: () => applications.actions.length > 0,
     hasTraffic,
   });
+  const holds = new Holds({ database, incidents, effects, windowMs: idempotencyWindowOf(cluster.settings) });
   const retention = new Retention(
-    { server, cluster, database, registry, state, nodes, agents, effects },
+    { server, cluster, database, registry, state, nodes, agents, holds },
     () => history.holds,
   );
   const spares = new SpareData({
@@ -110,6 +113,7 @@ export function storedDataOf(
     verifications.jobs.open();
     await retention.open();
     repeat("the retention horizon could not be moved", REFRESH_MS, () => retention.moveHorizon());
+    repeat("the holds could not be read", SWEEP_MS, () => retention.watchHolds());
     repeat("dropped segments could not be archived", SWEEP_MS, () => retention.archive());
     repeat("values from before the horizon could not be erased", SWEEP_MS, () => retention.erase());
     repeat("the growth of the disks could not be read", GROWTH_MS, () => retention.measureGrowth());
@@ -118,7 +122,7 @@ export function storedDataOf(
     repeat("the data of a removed server could not be deleted", SWEEP_MS, () => spares.sweep());
     void closeIncidentsOfFormerNodes(base).catch(() => undefined);
   };
-  return { backups, retention, history, timeline, checks, verifications, relay, open };
+  return { backups, retention, holds, history, timeline, checks, verifications, relay, open };
 }
 
 /** A cluster that was restored onto one machine has the incidents of the original's hosts, which never come up again. */

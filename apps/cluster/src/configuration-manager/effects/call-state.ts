@@ -10,15 +10,16 @@ export interface CallState {
    * - `sent`: it may have acted, at `at` or later.
    * - `unknown`: the same, and no further attempt can settle it.
    * - `resend`: at `at`, an operator allowed another attempt in spite of that.
+   * - `closed`: the operation that it runs, or its follow-up, has not run, and its next key is unused.
    */
-  readonly kind: "unsent" | "sent" | "unknown" | "resend";
+  readonly kind: "unsent" | "sent" | "unknown" | "resend" | "closed";
   readonly at: number;
   /** With `sent`: a digest of where the request went. */
   readonly to?: string | undefined;
 }
 
 /** The number is in milliseconds after `emittedAt`. */
-const TAG = /^\[(unsent|sent|unknown|resend) (-?\d+)(?: (\w+))?\] /;
+const TAG = /^\[(unsent|sent|unknown|resend|closed) (-?\d+)(?: (\w+))?\] /;
 
 export function withState({ emittedAt }: OutboxEntry, { kind, at, to }: CallState, text: string): string {
   // Cutting may split a surrogate pair.
@@ -44,3 +45,5 @@ export function callStateOf(entry: OutboxEntry, restoredAt = 0): CallState {
 
 export const isOutcomeUnknown = (entry: OutboxEntry): boolean =>
   entry.state === "failed" && storedState(entry).kind === "unknown";
+
+export const hasUnusedKey = (entry: OutboxEntry): boolean => storedState(entry).kind === "closed";

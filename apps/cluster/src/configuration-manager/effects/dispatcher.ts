@@ -13,6 +13,7 @@ import {
 import { DeliveryLoop, EFFECT_RETRIES, retryDelayMs, SLOW_MS } from "@redoubt/delivery";
 import { tryOr } from "../../adapters/try-or.ts";
 import { messageOf } from "../../archive/file-errors.ts";
+import { hasUnusedKey, withState } from "./call-state.ts";
 import type { DeliveryOutcome } from "./deliver.ts";
 import type { CallOutbox } from "./system-requests.ts";
 
@@ -26,6 +27,8 @@ const BACKGROUND_ATTEMPTS_MAX = 64;
 const STALLED_MS = MINUTE_MS;
 /** The pause of a delivery whose recipient already has a stalled attempt. */
 const POSTPONED_MS = MINUTE_MS;
+/** With more failed deliveries of one scheduled operation, retention keeps all history. @limit Retention */
+const FAILED_READ_MAX = 1_000;
 const DEFERRED_MS_MAX = 30 * SECOND_MS;
 
 export interface OutboxCounts {
@@ -84,8 +87,10 @@ export class Dispatcher {
   counts: OutboxCounts | null = null;
   /** Why the outbox could not be read or written; null when it could. */
   problem: string | null = null;
-  /** No delivery that is still in the outbox was attempted before this time; 0 if that is unknown. */
-  attemptedFrom = 0;
+  /** No pending delivery was attempted before this time; 0 if that is unknown. */
+  #pendingFrom = 0;
+  /** The same of the failed ones, until they change. */
+  #failedFrom: Promise<number> | undefined;
 
   constructor(parts: DispatcherParts) {
     this.#parts = parts;
@@ -93,8 +98,31 @@ export class Dispatcher {
 
   /** Records the counts from any read of the outbox. */
   noteCounts({ pending, failed }: OutboxCounts): void {
+    if (failed !== this.counts?.failed) this.#failedFrom = undefined;
     this.counts = { pending, failed };
     this.#parts.onCounts(this.counts);
+  }
+
+  /** No idempotency key that a retry would use was used before this time. Infinite if there is none. */
+  async keysUsedFrom(): Promise<number> {
+    const before = this.#pendingFrom;
+    if (!this.counts?.failed) return before;
+    this.#failedFrom ??= this.#readFailed().catch((error: unknown) => {
+      this.#failedFrom = undefined;
+      throw error;
+    });
+    return Math.min(before, await this.#failedFrom, this.#pendingFrom);
+  }
+
+  async #readFailed(): Promise<number> {
+    const { name, outbox } = this.#parts;
+    let from = Number.POSITIVE_INFINITY;
+    for (let page = await outbox("$outbox-list", { name, state: "failed" }); page.failed <= FAILED_READ_MAX; ) {
+      for (const entry of page.entries) if (!hasUnusedKey(entry)) from = Math.min(from, entry.emittedAt);
+      if (page.next === null) return from;
+      page = await outbox("$outbox-list", { name, state: "failed", after: page.next });
+    }
+    return 0;
   }
 
   async #readDue(): Promise<readonly OutboxEffect[] | number | undefined> {
@@ -102,7 +130,7 @@ export class Dispatcher {
     const page = await outbox("$outbox-list", { name, state: "pending" });
     this.noteCounts(page);
     const times = page.entries.map(({ error, emittedAt, due }) => (error === null ? due : emittedAt));
-    this.attemptedFrom = page.failed > 0 ? 0 : Math.min(...times);
+    this.#pendingFrom = Math.min(...times);
     const entries = await this.#idleEntries(page);
     const now = Date.now();
     const ids = entries.filter(({ due }) => due <= now).map(({ id }) => id);
@@ -155,6 +183,7 @@ export class Dispatcher {
     const update = results.flatMap(({ progress }) => progress ?? []);
     if (remove.length + update.length === 0) return Math.min(DEFERRED_MS_MAX, results.at(-1)?.deferredMs ?? 0);
     await outbox("$outbox-record", { remove, update });
+    if (update.some(({ state }) => state === "failed")) this.#failedFrom = undefined;
     const masked = results.flatMap(({ effect, progress }) =>
       progress ? { ...progress, error: progress.error ? mask(progress.error, effect) : null } : [],
     );
@@ -175,7 +204,9 @@ function afterFailure(effect: OutboxEffect, outcome: Exclude<DeliveryOutcome, { 
   // Cutting may split a surrogate pair, and canonical JSON has no lone surrogates.
   const error = Buffer.from(outcome.reply.slice(0, OUTBOX_ERROR_LENGTH_MAX)).toString();
   const failed = { id, state: "failed", due: now, attempts: attempts + 1, error, closedKeys } as const;
-  if (outcome.kind === "failed") return outcome.isKeyClosed ? { ...failed, closedKeys: closedKeys + 1 } : failed;
+  if (outcome.kind === "failed" && outcome.isKeyClosed)
+    return { ...failed, error: withState(effect, { kind: "closed", at: now }, error), closedKeys: closedKeys + 1 };
+  if (outcome.kind === "failed") return failed;
   const delayMs = retryDelayMs(EFFECT_RETRIES, attempts, outcome);
   if (delayMs === undefined) return failed;
   return { ...failed, state: "pending", due: now + delayMs, ...(outcome.isThrottled && { attempts }) };

@@ -281,6 +281,25 @@ it("gives a scheduled operation a new key only after the one before was closed",
   expect(cluster.kit.effects()).toEqual([]);
 });
 
+it("keeps history from retention only for a failed scheduled operation that may have run", async () => {
+  const job = async () => (await cluster.effects.keysNeeded()).find(({ name }) => name === "job")?.from;
+  const fail = async (answer: SystemReply) => {
+    cluster.intercept = ({ operation }) => (operation === "emit" ? answer : undefined);
+    await cluster.emit("job", JOB);
+    await pass(HOUR_MS);
+  };
+  await cluster.emit("mail", MAIL);
+  await fail(problem(403, "closed"));
+  expect(await cluster.deliveries("job", "failed")).toMatchObject([{ error: "403 No" }]);
+  expect(await cluster.effects.keysNeeded()).toEqual([]);
+  await fail(problem(404, "open"));
+  const unsure = (await cluster.deliveries("job", "failed")).at(-1);
+  expect(await job()).toBe(Date.parse(unsure?.emittedAt ?? ""));
+  await cluster.effects.discard({ name: "job", id: unsure?.id });
+  await pass(0);
+  expect(await job()).toBeUndefined();
+});
+
 it("does not run a scheduled operation early on an operator's retry", async () => {
   await cluster.emit("job", JOB, { at: Date.now() + HOUR_MS });
   const [{ id } = { id: "" }] = await cluster.deliveries("job", "pending");

@@ -131,12 +131,15 @@ export class Effects {
     this.#wake(message.names);
   }
 
-  /** Scheduled operations that were admitted from this time on may be retried, so retention must keep their keys. */
-  get keysNeededFrom(): number | null {
+  /** Scheduled operations that were admitted from these times on may be retried, so retention must keep their keys. */
+  async keysNeeded(): Promise<{ name: string; from: number }[]> {
     this.#followVersions();
-    const scheduled = [...this.#known.values()].filter(({ contract }) => contract.operation !== undefined);
-    const from = Math.min(...scheduled.map(({ dispatcher }) => dispatcher.attemptedFrom));
-    return this.#declared.size > 0 && Number.isFinite(from) ? from : null;
+    const needed: { name: string; from: number }[] = [];
+    for (const [name, { contract, dispatcher }] of this.#declared.size > 0 ? this.#known : []) {
+      const from = contract.operation === undefined ? Number.POSITIVE_INFINITY : await dispatcher.keysUsedFrom();
+      if (from < Date.now()) needed.push({ name, from });
+    }
+    return needed;
   }
 
   show(): EffectStatus[] {

@@ -12,6 +12,7 @@ const pages: readonly (readonly [command: string, title: string, path: string])[
   ["repair", "Open the repairs", "/history"],
   ["backup", "Open the backups", "/storage"],
   ["history retention", "Open the retention", "/storage"],
+  ["erasure hold", "Open the holds", "/erasure#holds"],
   ["app", "Roll back or deploy", "/applications"],
   ["effect", "Open the effects", "/effects"],
   ["node", "Manage the hosts", "/nodes"],

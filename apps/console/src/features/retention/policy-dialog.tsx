@@ -38,7 +38,7 @@ export function PolicyDialog({ retention: { policy, idempotencyWindowMs }, onClo
   return (
     <FormDialog
       title="Limits on history"
-      description={`History that exceeds either limit is dropped. The last ${formatDuration(idempotencyWindowMs)}, each object's newest version and the evidence of open incidents are always kept.`}
+      description={`History that exceeds either limit is dropped. The last ${formatDuration(idempotencyWindowMs)}, each object's newest version and whatever a hold needs are always kept.`}
       action={isOn ? "Save and drop older history" : "Keep all new history"}
       form={form}
       onSend={() => save.mutateAsync({ maxAgeMs, maxBytes })}

@@ -23,6 +23,8 @@ export interface Advice {
 /** Stands for the page of the incident itself, whose number is not known yet. */
 export const OWN_PAGE = "/incidents";
 
+export const UNUSUAL_DELETIONS = "unusual-deletions";
+
 export const ADVICE: Readonly<Record<string, Advice>> = {
   outage: {
     isDebounced: true,
@@ -229,6 +231,21 @@ export const ADVICE: Readonly<Record<string, Advice>> = {
     did: "The history stays on the replica's disk, and the step is retried.",
     asks: "Fix the cause before the disk is full. Use redoubt history retention show.",
     path: "/storage",
+  },
+  "retention-held": {
+    did: "",
+    asks: "Resolve the cause of the hold, or lift it. Use redoubt erasure hold list.",
+    path: "/erasure#holds",
+  },
+  "erasure-held": {
+    did: "All that it does not hold is erased on time.",
+    asks: "Resolve the cause of the hold, or lift it. Use redoubt erasure hold list.",
+    path: "/erasure#holds",
+  },
+  [UNUSUAL_DELETIONS]: {
+    did: "Their past values are not erased until the hold is lifted.",
+    asks: "Find out who deleted them. Repair the deletions if they were an attack, then lift the hold. Use redoubt erasure hold list.",
+    path: "/erasure#holds",
   },
   "heartbeat-failed": {
     did: "The outside monitor may report this cluster as down.",

@@ -5,7 +5,7 @@
  *
  * In: feed events in order, and time. Out: incidents to store, and when to notify subscribers.
  */
-export { adviceFor, incidentPath } from "./advice.ts";
+export { adviceFor, incidentPath, UNUSUAL_DELETIONS } from "./advice.ts";
 export {
   findingKey,
   mainFindings,

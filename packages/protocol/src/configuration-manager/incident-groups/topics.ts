@@ -14,6 +14,7 @@ const KINDS: Readonly<Record<AlertTopic, readonly string[]>> = {
     "repair",
     "server-convicted",
     "shared-address",
+    "unusual-deletions",
     "worker-attempt",
   ],
   availability: [
@@ -51,11 +52,13 @@ const KINDS: Readonly<Record<AlertTopic, readonly string[]>> = {
     "nodes-needed",
     "operation-slow",
     "retention-failed",
+    "retention-held",
   ],
   application: [
     "acceptance-test-suspect",
     "edits-required",
     "effects-undelivered",
+    "erasure-held",
     "index-build-failed",
     "invariant-violated",
     "limit-exceeded",

@@ -2,11 +2,13 @@
 import { type HistorySize, planRetention, type RetentionPlan } from "@redoubt/protocol";
 import { formatDuration, type RetentionMessage, type RetentionStatus, type TaskProgress } from "@redoubt/shared";
 import { CopyHolds } from "./copy-holds.ts";
-import type { Evidence } from "./evidence.ts";
+import type { Hold } from "./holds/types.ts";
 import type { HistoryHold, RetentionHold, RetentionPolicy } from "./types.ts";
 
 /** After this many unanswered rounds the masters' status is too old to act on. */
 const UNANSWERED_MAX = 10;
+
+export type HoldOfHistory = Pick<Hold, "reason" | "text" | "path"> & { readonly historyFrom: number };
 
 export interface MoverParts {
   readonly windowMs: number;
@@ -14,10 +16,8 @@ export interface MoverParts {
   readonly sizes: () => readonly HistorySize[];
   /** The last time that the primary regulator reported. */
   readonly regulatorWall?: () => number | undefined;
-  /** Rejects if the incidents cannot be read. */
-  readonly evidence: () => Promise<Evidence | undefined>;
-  /** Scheduled operations that were admitted from this time on may still be retried with their keys. */
-  readonly keysNeededFrom: () => number | null;
+  /** Oldest first. Rejects if they cannot be read. */
+  readonly holds: () => Promise<readonly HoldOfHistory[]>;
   /** Running jobs that read the history from a slot on. */
   readonly jobs: () => readonly HistoryHold[];
   /** The replicas' long tasks. */
@@ -48,7 +48,7 @@ export class HorizonMover {
   async step(policy: () => RetentionPolicy): Promise<void> {
     const isHeard = ++this.#unanswered <= UNANSWERED_MAX;
     const isDue = isHeard && this.#isDue(this.#plan(policy(), null));
-    const evidence = isDue ? await this.#parts.evidence().catch(() => "unknown" as const) : undefined;
+    const evidence = isDue ? await this.#parts.holds().catch(() => "unknown" as const) : [];
     const holds = !isDue || evidence === "unknown" ? [] : this.#holds(evidence);
     const keepFrom = !isDue || evidence === "unknown" ? 0 : (holds[0]?.from ?? null);
     const { markAfter, horizon, heldBy } = isHeard ? this.#plan(policy(), keepFrom) : ({} as RetentionPlan);
@@ -57,7 +57,7 @@ export class HorizonMover {
     this.movingTo = horizon ?? null;
     this.hold = !isDue || !heldBy ? null : heldBy === "evidence" ? (holds[0]?.hold ?? null) : windowHold(windowMs);
     if (!isHeard) this.problem = "The state masters do not answer.";
-    else this.problem = evidence === "unknown" ? "Open incidents cannot be read, so nothing is dropped." : null;
+    else this.problem = evidence === "unknown" ? "The holds cannot be read, so nothing is dropped." : null;
     this.#parts.sendToMasters({
       kind: "retention",
       windowMs,
@@ -80,17 +80,11 @@ export class HorizonMover {
   }
 
   /** Oldest first. */
-  #holds(evidence: Evidence | undefined): { from: number; hold: RetentionHold }[] {
-    const holds: { from: number; hold: RetentionHold }[] = [];
-    if (evidence) {
-      const { openedAt, title, path } = evidence;
-      // What led to the incident happened before it opened.
-      const from = openedAt - this.#parts.windowMs;
-      holds.push({ from, hold: { reason: "incident", text: `An open incident needs it: ${title}`, path } });
-    }
-    const from = this.#parts.keysNeededFrom();
-    const text = "A scheduled operation may still be retried, and must not run twice.";
-    if (from !== null) holds.push({ from, hold: { reason: "scheduled-operation", text, path: "/effects" } });
+  #holds(evidence: readonly HoldOfHistory[]): { from: number; hold: RetentionHold }[] {
+    const holds = evidence.map(({ historyFrom: from, reason, text, path }): { from: number; hold: RetentionHold } => ({
+      from,
+      hold: { reason, text, path },
+    }));
     const copies = this.#copies.of(this.#parts.tasks(), this.status?.horizon?.slot ?? 0, performance.now());
     for (const { job, slot } of [...this.#parts.jobs(), ...copies]) {
       const mark = this.status?.marks.find((each) => each.slot >= slot);

@@ -2,9 +2,8 @@ import type { HealthFigureRow } from "@redoubt/database";
 import type { RetentionMessage, TaskProgress } from "@redoubt/shared";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { throughSnapshot } from "../../application/state-explorer/horizon.ts";
-import { type Evidence, oldestEvidence } from "./evidence.ts";
 import { growthOf, readDiskSamples } from "./growth.ts";
-import { HorizonMover } from "./horizon-mover.ts";
+import { type HoldOfHistory, HorizonMover } from "./horizon-mover.ts";
 import { changedPolicy, policyChangeSchema, RETENTION_OFF } from "./policy.ts";
 import type { RetentionPolicy } from "./types.ts";
 
@@ -42,22 +41,18 @@ describe("the horizon", () => {
     at: now - days * DAY_MS,
     admittedThrough: now - days * DAY_MS,
   }));
-  const incident = (days: number): Evidence => ({ openedAt: now - days * DAY_MS, title: "Attack.", path: "/x" });
+  const incident = (days: number): HoldOfHistory[] => [
+    { historyFrom: now - days * DAY_MS, reason: "incident", text: "Attack.", path: "/x" },
+  ];
 
-  function moverWith(
-    evidence: () => Promise<Evidence | undefined>,
-    keysNeededFrom: number | null = null,
-    jobSlots: number[] = [],
-    tasks: TaskProgress[] = [],
-  ) {
+  function moverWith(holds: () => Promise<HoldOfHistory[]>, jobSlots: number[] = [], tasks: TaskProgress[] = []) {
     const sent: RetentionMessage[] = [];
     const mover = new HorizonMover({
       windowMs: DAY_MS,
       sendToMasters: (message) => sent.push(message),
       sizes: () => [],
       tasks: () => tasks,
-      evidence,
-      keysNeededFrom: () => keysNeededFrom,
+      holds,
       jobs: () => jobSlots.map((slot) => ({ job: "A history check", slot })),
     });
     mover.take({ horizon: null, marks, newestAdmission: now });
@@ -69,25 +64,19 @@ describe("the horizon", () => {
   }
 
   test("moves to the newest mark that exceeds the limit", async () => {
-    const { step } = moverWith(async () => undefined);
+    const { step } = moverWith(async () => []);
     expect(await step(() => ({ ...WEEK, archiveFolder: "/a" }))).toMatchObject({ horizon: 200, archives: true });
   });
 
-  test("stays a window before an open incident", async () => {
-    expect((await moverWith(async () => incident(9.5)).step())?.horizon).toBe(100);
-    const { mover, step } = moverWith(async () => incident(19.5));
+  test("stays before the history that a hold needs", async () => {
+    expect((await moverWith(async () => incident(10.5)).step())?.horizon).toBe(100);
+    const { mover, step } = moverWith(async () => incident(20.5));
     expect(await step()).not.toHaveProperty("horizon");
-    expect(mover.hold).toEqual({ reason: "incident", text: "An open incident needs it: Attack.", path: "/x" });
-  });
-
-  test("stays before a scheduled operation that may be retried", async () => {
-    const { mover, step } = moverWith(async () => incident(1), now - 21 * DAY_MS);
-    expect(await step()).not.toHaveProperty("horizon");
-    expect(mover.hold?.reason).toBe("scheduled-operation");
+    expect(mover.hold).toEqual({ reason: "incident", text: "Attack.", path: "/x" });
   });
 
   test("stays before the slot from which a job reads", async () => {
-    const stepWith = (slot: number) => moverWith(async () => undefined, null, [slot]).step();
+    const stepWith = (slot: number) => moverWith(async () => [], [slot]).step();
     expect([await stepWith(100), await stepWith(101), await stepWith(301)].map((sent) => sent?.horizon)).toEqual([
       undefined,
       100,
@@ -107,7 +96,7 @@ describe("the horizon", () => {
 
   test("stays until a replica has copied and checked the data, which a move would restart", async () => {
     const tasks = [taskOf("copy")];
-    const { mover, step } = moverWith(async () => undefined, null, [], tasks);
+    const { mover, step } = moverWith(async () => [], [], tasks);
     expect(await step()).not.toHaveProperty("horizon");
     expect(mover.hold?.text).toBe("The state transfer to state-replica-4 is reading it.");
     tasks[0] = taskOf("check");
@@ -122,7 +111,7 @@ describe("the horizon", () => {
   ])("moves past a copy that %s, and then waits for its next attempt", async (_, isAdvancing, limitMs) => {
     vi.useFakeTimers({ toFake: ["performance"] });
     onTestFinished(() => void vi.useRealTimers());
-    const { mover, step } = moverWith(async () => undefined, null, [], [taskOf("copy", isAdvancing)]);
+    const { mover, step } = moverWith(async () => [], [], [taskOf("copy", isAdvancing)]);
     await step();
     vi.advanceTimersByTime(limitMs);
     expect(await step()).not.toHaveProperty("horizon");
@@ -132,23 +121,23 @@ describe("the horizon", () => {
     expect(await step()).not.toHaveProperty("horizon");
   });
 
-  test("stays while the incidents cannot be read", async () => {
+  test("stays while the holds cannot be read", async () => {
     const { mover, step } = moverWith(() => Promise.reject(new Error("the database is down")));
     expect(await step()).not.toHaveProperty("horizon");
-    expect(mover.problem).toContain("incidents cannot be read");
+    expect(mover.problem).toContain("holds cannot be read");
   });
 
-  test("stays if retention is turned off while the incidents are read", async () => {
+  test("stays if retention is turned off while the holds are read", async () => {
     let policy = WEEK;
     const { step } = moverWith(async () => {
       policy = RETENTION_OFF;
-      return undefined;
+      return [];
     });
     expect(await step(() => policy)).toEqual({ kind: "retention", windowMs: DAY_MS });
   });
 
   test("is not moved on an old status", async () => {
-    const { mover, step } = moverWith(async () => undefined);
+    const { mover, step } = moverWith(async () => []);
     for (let round = 0; round < 10; round++) await step();
     expect(await step()).not.toHaveProperty("horizon");
     expect(mover.problem).toContain("do not answer");
@@ -159,29 +148,6 @@ describe("the horizon", () => {
     const expected = { versions: versions.slice(0, 2), endsAtSnapshot: true };
     expect(throughSnapshot(versions, { slot: 200, at: 0 })).toEqual(expected);
     expect(throughSnapshot(versions, { slot: 99, at: 0 })).toEqual({ versions, endsAtSnapshot: false });
-  });
-});
-
-describe("evidence", () => {
-  const group = (at: number, ...holds: string[]) => ({
-    openedAt: new Date(at),
-    state: { holds, headline: { title: holds.join(), path: "/" } },
-  });
-  const report = (at: number, id: string, kind: string) => ({ id, kind, title: kind, openedAt: new Date(at) });
-  const oldest = async (groups: ReturnType<typeof group>[], reports: ReturnType<typeof report>[]) => {
-    const incidentGroups = { open: async () => groups as never };
-    return (await oldestEvidence({ incidentGroups, incidents: { openOfKinds: async () => reports } }))?.openedAt;
-  };
-  const diskLow = report(1, "a", "disk-low");
-
-  test("is needed by every open incident but one about a full disk", async () => {
-    expect(await oldest([group(1, "incident:a")], [diskLow])).toBeUndefined();
-    expect(await oldest([group(1, "incident:a"), group(5, "request:r"), group(3)], [diskLow])).toBe(3);
-    expect(await oldest([group(1, "incident:a", "request:r")], [diskLow])).toBe(1);
-  });
-
-  test("is needed by a suspected intrusion after its incident has expired", async () => {
-    expect(await oldest([], [diskLow, report(2, "b", "intrusion-suspected")])).toBe(2);
   });
 });
 

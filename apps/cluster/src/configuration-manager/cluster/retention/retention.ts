@@ -7,15 +7,14 @@ import { eraseLogs } from "../../../node-agent/requests/erase-logs.ts";
 import { serialQueue } from "../../../runtime/async/promises.ts";
 import { idempotencyWindowOf } from "../../../runtime/configuration/idempotency-window.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
-import type { Effects } from "../../effects/effects.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import { lacksHistory, type ServerView } from "../../membership/views.ts";
 import type { Finding } from "../../overview/health/finding.ts";
 import type { Agents } from "../nodes/agents.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
-import { oldestEvidence } from "./evidence.ts";
 import { type DiskSamples, growthOf, readDiskSamples } from "./growth.ts";
-import { HorizonMover } from "./horizon-mover.ts";
+import { type Holds, isDeadlineNear } from "./holds/holds.ts";
+import { type HoldOfHistory, HorizonMover } from "./horizon-mover.ts";
 import { changedPolicy, isOn, type PolicyChange, policySchema, RETENTION_OFF } from "./policy.ts";
 import type { DiskGrowth, HistoryHold, ReplicaRetention, RetentionOverview, RetentionPolicy } from "./types.ts";
 
@@ -25,7 +24,7 @@ const AGENT_TIMEOUT_MS = 5_000;
 export interface RetentionParts extends BaseParts<"server" | "cluster" | "database" | "registry" | "state"> {
   readonly nodes: NodeRecords;
   readonly agents: Agents;
-  readonly effects: Effects;
+  readonly holds: Pick<Holds, "ofHistory" | "findings">;
 }
 
 const countersOf = ({ state, health }: ServerView): Readonly<Record<string, number>> | undefined =>
@@ -38,6 +37,8 @@ export class Retention {
   /** By replica. */
   #archiveProblems = new Map<string, string | null>();
   #policy: RetentionPolicy = RETENTION_OFF;
+  /** The hold that needs the oldest history, while there is an age limit. */
+  #oldestHold: HoldOfHistory | undefined;
   #samples: DiskSamples = new Map();
   /** The horizon's slot up to which each node has erased its logs. */
   readonly #erasedLogs = new Map<string, number>();
@@ -60,8 +61,7 @@ export class Retention {
           .of("traffic-regulator")
           .map((view) => countersOf(view)?.clockMs)
           .find(Boolean),
-      evidence: () => parts.database.answering(oldestEvidence),
-      keysNeededFrom: () => parts.effects.keysNeededFrom,
+      holds: () => parts.holds.ofHistory(),
       jobs,
       tasks: () => this.#replicas.flatMap(({ progress }) => progress ?? []),
     });
@@ -146,6 +146,11 @@ export class Retention {
     if (failed) throw failed.reason;
   }
 
+  /** Looks for holds before they take effect, so that they can be reported in time. */
+  async watchHolds(): Promise<void> {
+    [this.#oldestHold] = this.#policy.maxAgeMs === null ? [] : await this.#parts.holds.ofHistory();
+  }
+
   async measureGrowth(): Promise<void> {
     const figures = this.#parts.database.store?.healthFigures;
     if (figures) this.#samples = await readDiskSamples(figures, Date.now());
@@ -181,13 +186,22 @@ export class Retention {
         ? [{ kind: "retention-failed", subject, level: "warning", severity: "warning", title, detail }]
         : [];
     });
+    return [...failed, ...this.#delay, ...this.#parts.holds.findings];
+  }
+
+  /** The hold that keeps history beyond its limit, or soon will. */
+  get #delay(): Finding[] {
+    const about = { kind: "retention-held", subject: "history", level: "warning", severity: "warning" } as const;
     const { hold } = this.mover;
-    if (hold === null || hold.reason === "idempotency-window" || hold.reason === "job") return failed;
-    const title = "History is kept beyond its limit";
-    return [
-      ...failed,
-      { kind: "retention-held", subject: "history", level: "warning", severity: null, title, detail: hold.text },
-    ];
+    if (hold !== null && hold.reason !== "idempotency-window" && hold.reason !== "job")
+      return [{ ...about, title: "History is kept beyond its limit", detail: hold.text }];
+    const { maxAgeMs } = this.#policy;
+    if (!this.#oldestHold || maxAgeMs === null) return [];
+    const { historyFrom, text: detail } = this.#oldestHold;
+    const dueAt = historyFrom + maxAgeMs;
+    const when = dueAt > Date.now() ? ` from ${new Date(dueAt).toISOString()}` : "";
+    const title = `History will be kept beyond its limit${when}`;
+    return isDeadlineNear(dueAt, maxAgeMs) ? [{ ...about, title, detail }] : [];
   }
 
   get #replicas(): ServerView[] {

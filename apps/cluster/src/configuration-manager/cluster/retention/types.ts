@@ -1,5 +1,6 @@
 /** Plain data about retention (docs/operate/retention.md). Times are ISO 8601 UTC. */
 import type { TaskProgress } from "@redoubt/shared";
+import type { Hold } from "./holds/types.ts";
 
 /** With neither limit, nothing is dropped. */
 export interface RetentionPolicy {
@@ -12,7 +13,7 @@ export interface RetentionPolicy {
 
 /** Why history that exceeds a limit is kept. */
 export interface RetentionHold {
-  reason: "incident" | "scheduled-operation" | "job" | "idempotency-window";
+  reason: Hold["reason"] | "job" | "idempotency-window";
   text: string;
   /** The console page about the cause. */
   path: string | null;

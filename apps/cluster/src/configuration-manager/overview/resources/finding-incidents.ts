@@ -17,6 +17,8 @@ const RESOLUTIONS: Readonly<Record<string, string>> = {
   "certificate-invalid": "a valid certificate is in use",
   "certificate-files": "the files hold a valid certificate and its key",
   "retention-failed": "retention works again",
+  "retention-held": "no hold delays retention any more",
+  "erasure-held": "the hold delays no erasure any more",
   "action-stuck": "the action has continued or ended",
   "webhooks-refused": "no further webhook has been refused",
   "operation-slow": "the slowdown is no longer measured",

@@ -1,0 +1,213 @@
+/**
+ * Everything that keeps values from erasure or history from retention, in one list. Both ask here before they destroy anything,
+ * and a hold that is about to delay either is reported (docs/operate/erasure.md#holds).
+ */
+import { isOutboxType, isReserved } from "@redoubt/application/internal";
+import type { ManagerStore } from "@redoubt/database";
+import { UNUSUAL_DELETIONS } from "@redoubt/protocol";
+import { serialQueue } from "../../../../runtime/async/promises.ts";
+import { type Actor, AdministrationError } from "../../../api/actor.ts";
+import type { Effects } from "../../../effects/effects.ts";
+import type { Incidents } from "../../../incidents/records/incidents.ts";
+import { IncidentReconciler } from "../../../incidents/records/reconciler.ts";
+import type { Finding } from "../../../overview/health/finding.ts";
+import { countDeletions, DAY_MS } from "./deletion-rate.ts";
+import { evidenceHolds, type IncidentStore } from "./evidence.ts";
+import { burstHold, describeBurst, type NewHold, placedHold, type StoredHolds, storedSchema } from "./placed.ts";
+import { isoOf } from "./scope.ts";
+import type { ActiveHold, Erasable, Hold, ListedHold, WaitingErasure } from "./types.ts";
+
+const SETTING = "holds";
+/** Holds that administrators have placed. @limit Retention */
+const HOLDS_MAX = 1_000;
+/** A hold is reported this long before it delays erasure or retention, or a quarter of their period if that is less. @limit Retention */
+const HOLD_WARNING_MS = 7 * DAY_MS;
+
+type Store = IncidentStore & { readonly settings: Pick<ManagerStore["settings"], "get" | "set"> };
+
+export interface HoldsParts {
+  readonly windowMs: number;
+  readonly database: { answering<Result>(work: (store: Store) => Promise<Result>): Promise<Result> };
+  readonly incidents: Pick<Incidents, "report" | "close">;
+  readonly effects: Pick<Effects, "keysNeeded">;
+}
+
+export interface CurrentHolds {
+  readonly all: readonly Hold[];
+  /** The first hold that keeps this object. */
+  on(erasable: Erasable): Hold | undefined;
+}
+
+export const isDeadlineNear = (dueAt: number, periodMs: number): boolean =>
+  Date.now() >= dueAt - Math.min(HOLD_WARNING_MS, periodMs / 4);
+
+/** An effect is an object until it is delivered, and an object's newest version is never erased. */
+const UNDELIVERED: ActiveHold = {
+  hold: {
+    id: null,
+    reason: "delivery",
+    text: "An effect has not been delivered. Retry or discard it.",
+    keeps: "its own payload",
+    historyFrom: null,
+    path: "/effects",
+    since: null,
+  },
+  covers: ({ object, deletedAt }) => deletedAt === null && isOutboxType(object.split("/", 1)[0] as string),
+};
+
+export class Holds {
+  readonly #parts: HoldsParts;
+  readonly #reconciler: IncidentReconciler;
+  readonly #serially = serialQueue();
+  #waiting: readonly WaitingErasure[] = [];
+  #findings: Finding[] = [];
+
+  constructor(parts: HoldsParts) {
+    this.#parts = parts;
+    this.#reconciler = new IncidentReconciler(parts.incidents, [UNUSUAL_DELETIONS]);
+  }
+
+  /** The erasures that a hold is about to delay, as of the last {@link review}. */
+  get findings(): readonly Finding[] {
+    return this.#findings;
+  }
+
+  /** What erasure must respect. Rejects if the database does not answer, and then nothing may be erased. */
+  async current(): Promise<CurrentHolds> {
+    const active = await this.#active();
+    return {
+      all: active.map(({ hold }) => hold),
+      on: (erasable) => [...active, UNDELIVERED].find(({ covers }) => covers(erasable))?.hold,
+    };
+  }
+
+  /** What retention must respect, oldest first. Rejects like {@link current}. */
+  async ofHistory(): Promise<(Hold & { historyFrom: number })[]> {
+    const holds = [...(await this.current()).all, ...(await this.#ofScheduled())];
+    return holds
+      .flatMap(({ historyFrom, ...hold }) => (historyFrom === null ? [] : { ...hold, historyFrom }))
+      .sort((one, other) => one.historyFrom - other.historyFrom);
+  }
+
+  async list(): Promise<ListedHold[]> {
+    const listed = [...(await this.#active()), UNDELIVERED].flatMap(({ hold, covers }): ListedHold[] => {
+      const kept = this.#waiting.filter(covers);
+      const dueAt = kept.reduce((first, each) => Math.min(first, each.dueAt), Number.POSITIVE_INFINITY);
+      if (kept.length > 0) return [{ ...hold, delays: { objects: kept.length, dueAt: isoOf(dueAt) } }];
+      return hold.reason === "delivery" ? [] : [{ ...hold, delays: null }];
+    });
+    // Without the outbox the other holds are still worth showing.
+    const scheduled = await this.#ofScheduled().catch(() => []);
+    return [...listed, ...scheduled.map((hold) => ({ ...hold, delays: null }))];
+  }
+
+  /** To be called with new deletions before they can become due. Those that it has seen are not counted again. */
+  async count(deletions: readonly Erasable[]): Promise<void> {
+    // One deletion of the application also deletes some of Redoubt's own objects.
+    const times = deletions.flatMap(({ object, deletedAt }) => (isReserved(object) ? [] : (deletedAt ?? [])));
+    await this.#change("manager", (stored) => {
+      const { tally, burst } = countDeletions(stored.tally, times, stored.burst ?? undefined);
+      if (tally === stored.tally) return stored;
+      const last = stored.last + (burst && !stored.burst ? 1 : 0);
+      return { ...stored, last, tally, burst: burst ? { ...burst, id: stored.burst?.id ?? String(last) } : null };
+    });
+  }
+
+  /** To be called regularly with the erasures that wait longest. */
+  async review(waiting: readonly WaitingErasure[]): Promise<void> {
+    this.#waiting = waiting;
+    const near = waiting.filter(({ dueAt, deletedAt }) =>
+      isDeadlineNear(dueAt, deletedAt === null ? Number.POSITIVE_INFINITY : dueAt - deletedAt),
+    );
+    this.#findings = near.length === 0 ? [] : delaysOf(near, await this.current());
+  }
+
+  async place({ objects, users, reason, historyFrom }: NewHold, { name: by }: Pick<Actor, "name">): Promise<Hold> {
+    const from = historyFrom === undefined ? 0 : Date.parse(historyFrom);
+    const { placed } = await this.#change(by, (stored) => {
+      if (stored.placed.length >= HOLDS_MAX)
+        throw new AdministrationError("refused", `There are ${HOLDS_MAX} holds. Lift or combine some of them first.`);
+      const last = stored.last + 1;
+      const hold = { id: String(last), by, at: Date.now(), reason, objects, users, historyFrom: from };
+      return { ...stored, last, placed: [...stored.placed, hold] };
+    });
+    return placedHold(placed.at(-1) as (typeof placed)[number]).hold;
+  }
+
+  /** Lifting the hold on unusual deletions accepts them as genuine, and resolves their incident. */
+  async lift(id: string, { name }: Pick<Actor, "name">): Promise<Hold> {
+    let lifted: Hold | undefined;
+    await this.#change(name, (stored) => {
+      const { placed, burst, tally } = stored;
+      lifted = activeOf(stored).find(({ hold }) => hold.id === id)?.hold;
+      if (!lifted) throw new AdministrationError("not-found", `There is no hold ${id}. It may have been lifted.`, "id");
+      if (burst?.id !== id) return { ...stored, placed: placed.filter((each) => each.id !== id) };
+      return { ...stored, burst: null, tally: { ...tally, accepted: { at: Date.now(), count: burst.count } } };
+    });
+    return lifted as Hold;
+  }
+
+  #read(): Promise<StoredHolds> {
+    return this.#parts.database.answering(async ({ settings }) => storedSchema.parse(await settings.get(SETTING)));
+  }
+
+  #change(by: string, changed: (stored: StoredHolds) => StoredHolds): Promise<StoredHolds> {
+    return this.#serially(async () => {
+      const before = await this.#read();
+      const after = changed(before);
+      if (after !== before)
+        await this.#parts.database.answering(({ settings }) => settings.set(SETTING, after, by, new Date()));
+      if (after.burst) this.#reportBurst(after.burst);
+      else this.#reconciler.close(UNUSUAL_DELETIONS, `${by} has lifted the hold`);
+      return after;
+    });
+  }
+
+  #reportBurst(burst: NonNullable<StoredHolds["burst"]>): void {
+    const detail = `Hold ${burst.id} keeps their past values. More than ${burst.limit} objects with personal data were deleted in one day`;
+    const about = { key: UNUSUAL_DELETIONS, kind: UNUSUAL_DELETIONS, subject: "deletions", evidence: { ...burst } };
+    const title = "An unusual number of objects were deleted";
+    this.#reconciler.open({ ...about, title, severity: "critical", detail, text: describeBurst(burst) });
+  }
+
+  async #active(): Promise<ActiveHold[]> {
+    const { database, windowMs } = this.#parts;
+    const evidence = await database.answering((store) => evidenceHolds(store, windowMs));
+    return [...activeOf(await this.#read()), ...evidence];
+  }
+
+  async #ofScheduled(): Promise<Hold[]> {
+    return (await this.#parts.effects.keysNeeded()).map(({ name, from }) => ({
+      id: null,
+      reason: "scheduled-operation",
+      text: `The scheduled operation ${name} may still be retried, and must not run twice.`,
+      keeps: null,
+      historyFrom: from,
+      path: `/effects?effect=${encodeURIComponent(name)}`,
+      since: null,
+    }));
+  }
+}
+
+const activeOf = ({ placed, burst }: StoredHolds): ActiveHold[] => [
+  ...placed.map(placedHold),
+  ...(burst ? [burstHold(burst)] : []),
+];
+
+/** One finding for each hold. */
+function delaysOf(near: readonly WaitingErasure[], holds: CurrentHolds): Finding[] {
+  const firstDue = new Map<Hold, number>();
+  for (const waiting of near) {
+    const hold = holds.on(waiting);
+    if (hold) firstDue.set(hold, Math.min(waiting.dueAt, firstDue.get(hold) ?? waiting.dueAt));
+  }
+  return [...firstDue].map(([{ id, reason, since, text }, dueAt]) => ({
+    kind: "erasure-held",
+    subject: "erasure",
+    name: id ?? since ?? reason,
+    level: "warning",
+    severity: "warning",
+    title: `A hold ${dueAt > Date.now() ? "will delay" : "delays"} an erasure that is due at ${isoOf(dueAt)}`,
+    detail: text,
+  }));
+}
