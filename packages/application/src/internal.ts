@@ -66,11 +66,13 @@ export type { AcceptanceOutcome, AcceptanceRecord, Violation } from "./engine/re
 export { recordOfStored, type StoredRecord } from "./engine/records/stored-record.ts";
 export { upgradeProblems, valueNow } from "./engine/records/upgrades.ts";
 export { type RepairInput, repairWriteOf } from "./engine/requests/repair-operation.ts";
+export { localPrefixesOf } from "./engine/indexes/local-index.ts";
 export { StoredData } from "./engine/requests/stored-data.ts";
 export { correlationOf, evaluateAccess, evaluateHome } from "./engine/scope/access.ts";
 export { namedData } from "./engine/scope/named-data.ts";
 export { resolveScope } from "./engine/scope/scope.ts";
 export { compileContract } from "./compiler/definition/compile-contract.ts";
+export { withLocalIndexes, withoutLocalPages } from "./compiler/definition/local-indexes.ts";
 export { migrateContract } from "./compiler/migration/migrate-contract.ts";
 export { isSchedulerOnly } from "./compiler/definition/compile-providers.ts";
 /** @public The bundler imports it in code that it generates. */

@@ -57,6 +57,33 @@ export interface ResolvedScope {
   readonly policy?: { readonly lookups: { has(object: string): boolean } } | undefined;
 }
 
+/** Pages and counts by name. They are JSON values that never change; null: there is none. */
+export interface IndexPages {
+  get(page: string): unknown;
+  set(page: string, value: unknown): void;
+}
+
+/** A page of the local index with this definition. Undefined: the caller cannot use that index at present. */
+export type ReadPage = (definition: string, page: string) => unknown;
+
+/** The bytes of an object, and of the record that an index build left for it. Null stands for what does not exist. */
+export interface IndexedRow {
+  readonly object: string | null;
+  readonly record: string | null;
+}
+
+/** An index that each replica keeps itself (ADR 0059). */
+export interface LocalIndexPort {
+  /** Name prefixes, which a row's key follows. */
+  readonly objects: string;
+  readonly records: string | undefined;
+  /** Entries that are already as they should be stay. Throws if a page is malformed. */
+  update(pages: IndexPages, key: string, before: IndexedRow, after: IndexedRow): void;
+  /** Whether the index is damaged if this page is asked for and does not exist. */
+  mustExist(page: string): boolean;
+  heapBytesOf(value: unknown): number;
+}
+
 /**
  * Queries, references and indexes (ADR 0029). All methods are pure and total. Their results are complete once `read` has every
  * object that they name; until then the caller loads what it lacks and asks again.
@@ -65,12 +92,14 @@ export interface DataPort {
   /**
    * Every object that the request reads, including index pages, and what it may do to each.
    * @param readNew is asked for an object that `read` lacks and whose name contains an id derived from the ticket's seed
+   * @param pages is needed by an operation that queries a local index, whose pages are not among the objects
    */
   resolve(
     ticket: TicketFacts & Pick<TicketBody, "operation">,
     inputText: string,
     read: ReadBytes,
     readNew?: ReadBytes,
+    pages?: ReadPage,
   ):
     | DataFailure
     | { readonly kind: "resolved"; readonly access: readonly DeclaredAccess[]; readonly scope?: ResolvedScope };
@@ -87,6 +116,10 @@ export interface DataPort {
         /** While some of `reads` are missing: pages that the next splits will create, which are worth the same fetch. */
         readonly upcoming?: readonly string[];
       };
+  /** The definitions of this version's local indexes. */
+  readonly localIndexes?: readonly string[];
+  /** The definition may be of any version. */
+  openIndex?(definition: string): LocalIndexPort;
   /** Runs a part of a repair, whose input {@link ApplicationPort.evaluateAccess} has accepted. Index writes are left out. */
   repair(
     inputText: string,

@@ -3,7 +3,7 @@
  * ticket, so a core keeps every version it was given. Only the regulator knows which one is current.
  */
 import type { ObjectClusterNumber } from "@redoubt/shared";
-import type { ApplicationPort } from "./application-port.ts";
+import type { ApplicationPort, LocalIndexPort } from "./application-port.ts";
 
 export class Applications<Version extends ApplicationPort = ApplicationPort> {
   readonly #byVersion = new Map<string, Version>();
@@ -34,6 +34,15 @@ export class Applications<Version extends ApplicationPort = ApplicationPort> {
 
   get deployed(): Version[] {
     return [...this.#byVersion.values()];
+  }
+
+  /** The definitions of these versions' local indexes, as far as the versions are loaded. */
+  localIndexesOf(versions: Iterable<string> = this.#byVersion.keys()): string[] {
+    return [...versions].flatMap((version) => this.of(version)?.data?.localIndexes ?? []);
+  }
+
+  openIndex(definition: string): LocalIndexPort | undefined {
+    return this.deployed.find(({ data }) => data?.openIndex)?.data?.openIndex?.(definition);
   }
 
   /** True if any deployed version declares the operation read-only. */

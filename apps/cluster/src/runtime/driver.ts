@@ -103,6 +103,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   #isPaused = false;
   #isAwaitingStore = false;
   readonly #checkpoints: Checkpoints | undefined;
+  #isStarted = false;
   #loading: Promise<Loaded> | undefined;
   steps = 0;
 
@@ -133,6 +134,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     const { durable, replayMs, ...counts } = await this.load();
     const startedAt = performance.now() - replayMs;
     this.#feed({ kind: "start", durable });
+    this.#isStarted = true;
     this.#checkpoints?.begin();
     return { records: this.#parts.journal?.records ?? 0, ...counts, replayMs: performance.now() - startedAt };
   }
@@ -143,6 +145,11 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     const records = payloads.map((payload): unknown => (payload ? this.#recorded(codec.decode(payload)) : DAMAGED));
     this.#feed({ kind: "replay", first, records });
     await this.#checkpoints?.replayed();
+  }
+
+  /** For work that changes rows without a message or a record. Resolves when the store can take more of it. */
+  async untilStoreHasRoom(): Promise<void> {
+    await (this.#isStarted ? this.storeBacklog : this.#checkpoints?.replayed());
   }
 
   async #readAll() {

@@ -35,6 +35,7 @@ import { LimitWarnings } from "../server-base/limit-warnings.ts";
 import { openServerStore } from "../server-base/server-store.ts";
 import { ReplicaHistory } from "./horizon/replica-history.ts";
 import { SuppliedSnapshots } from "./horizon/supplied-snapshots.ts";
+import { IndexUpkeep } from "./index-upkeep.ts";
 import { replicaCheckpoints } from "./replica-checkpoints.ts";
 import { readRetention, readScrubSettings } from "./replica-settings.ts";
 import { ScrubReader } from "./scrub/scrub-reader.ts";
@@ -135,22 +136,23 @@ function healthOf(
   { core, journal, store, driver }: Pick<OpenReplica, "core" | "journal" | "store" | "driver">,
   { testing, supplied, upkeep, history, limits }: Reporting,
 ): () => HealthPart {
-  // A replica that has restarted does its share once it has a new epoch and its test threads, and has caught up.
+  // A replica that has restarted does its share once it has a new epoch, its test threads and its indexes, and has caught up.
   let hasRejoined = false;
   const isRejoining = (): boolean => {
     hasRejoined ||= !core.awaitsEpoch && !testing.isStarting() && core.transfer.queuedSlots === 0;
-    return !hasRejoined;
+    return !hasRejoined || core.localIndexes.building > 0;
   };
   return (): HealthPart => ({
     ready: true,
     role: core.transfer.state === "member" ? "member" : "learner",
-    applications: testing.versions(),
+    applications: testing.versions().filter((version) => core.hasIndexesOf(version)),
     counters: {
       steps: driver.steps,
       appliedThrough: core.appliedThrough,
       isRejoining: Number(isRejoining()),
       tests: testing.started(),
       objects: core.memory.objects,
+      indexesBuilding: core.localIndexes.building,
       storeBytes: storeBytes(store.directory),
       suppliedObjects: supplied.writtenObjects,
       erasedThrough: upkeep.erasedThrough,
@@ -187,6 +189,7 @@ export async function openReplica(
   const journal = await openServerJournal(server, readRetention(server.environment.settings), folder);
   const { core, store, supplied } = await openCore(basis, journal);
   const upkeep = new StoreUpkeep(store, core, log);
+  const indexes = new IndexUpkeep({ server, applications, core, store, driver: () => driver });
   const testing = createAcceptanceTesting(
     applications,
     (input) => driver.input(input),
@@ -214,6 +217,7 @@ export async function openReplica(
     perform: (effect) => {
       if (effect.kind === "test") testing.test(effect);
       else if (effect.kind === "derive") derive(effect);
+      else if (effect.kind === "listKeys") void indexes.list(effect);
       else if (effect.kind === "sweep") scrubReader.order(effect);
       else if (effect.kind === "snapshotLoaded") testing.confidential.loaded(effect.versions);
       else history.perform(effect);
@@ -221,7 +225,7 @@ export async function openReplica(
       if (effect.kind === "sweep" && effect.order.kind === "begin") void upkeep.check(effect.order.plan);
     },
     onStepped: () => history.stepped(core),
-    isInternal: ({ kind }) => kind === "test" || kind === "derive" || kind === "snapshotLoaded",
+    isInternal: ({ kind }) => kind === "test" || kind === "derive" || kind === "snapshotLoaded" || kind === "listKeys",
     checkpoints: {
       ...replicaCheckpoints(confidentialDigests(applications.all).current, testing.confidential, log),
       store,
@@ -235,6 +239,7 @@ export async function openReplica(
   });
   const close = closing([
     watchTransfer(core, log),
+    () => indexes.close(),
     () => driver.stop(),
     // Effects that wait for the disk are performed now, and not on closed files.
     () => journal.shortage ?? journal.sync(),
@@ -246,6 +251,7 @@ export async function openReplica(
   ]);
   server.onStop(close);
   await driver.load();
+  await indexes.build(reportReplay(server));
   const health = healthOf({ core, journal, store, driver }, { testing, supplied, upkeep, history, limits });
   return { core, journal, store, driver, isStarting: testing.isStarting, health, close };
 }

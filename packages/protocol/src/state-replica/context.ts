@@ -53,6 +53,8 @@ export interface Replica {
   readonly applications: Applications;
   readonly configuration: StateReplicaConfiguration;
   masters: readonly ServerName[];
+  /** The versions whose local indexes it keeps, once its driver has named them. */
+  readyVersions?: readonly string[];
   readonly examiner: Examiner;
   readonly store: ReplicaStore;
   readonly reads: RecordReads;

@@ -27,6 +27,8 @@ import { receivePromise } from "./decisions/promises.ts";
 import { follow, receiveChanges, receiveStream, retryFetch, StreamState } from "./decisions/stream.ts";
 import { HorizonKeeper } from "./horizon/horizon.ts";
 import { SnapshotFiles } from "./horizon/snapshot-files.ts";
+import { hasIndexesOf, takeIndexInput, wantIndexes } from "./indexes/inputs.ts";
+import type { LocalIndexesView } from "./indexes/local-indexes.ts";
 import { type MissingHistory, missingHistory } from "./joining/history.ts";
 import { Joiner } from "./joining/joiner.ts";
 import { Supplier } from "./joining/supplier.ts";
@@ -87,6 +89,9 @@ export interface StateReplica extends CheckpointedCore<StateReplicaInput, StateR
   versionsOf(object: string): readonly ObjectVersion[];
   /** For tests: changes that will never be verified, newest first. */
   readonly endedChanges: readonly AbortedChange[];
+  readonly localIndexes: LocalIndexesView;
+  /** Whether it can answer the queries of this application version. */
+  hasIndexesOf(version: string): boolean;
   /** Sizes, for health reports. */
   readonly memory: ReplicaMemoryUse;
   obsoleteRows(): readonly ObsoleteRows[];
@@ -103,7 +108,10 @@ export function createStateReplica(
   return {
     step(input) {
       const step: Step = { now: input.now, wall: input.wall, effects: [] };
-      if (started) {
+      if (input.kind === "readyVersions" || input.kind === "keysListed") {
+        if (!started) replaying.finishSnapshot(replica);
+        takeIndexInput(replica, step, input);
+      } else if (started) {
         takeInput(replica, step, input);
         runTimers(replica, step);
       } else if (input.kind === "start") {
@@ -158,6 +166,10 @@ export function createStateReplica(
     get endedChanges() {
       return replica.store.ended.newestFirst();
     },
+    get localIndexes() {
+      return replica.store.indexes.view;
+    },
+    hasIndexesOf: (version) => hasIndexesOf(replica, version),
     get memory() {
       const { store, reads } = replica;
       return {
@@ -224,6 +236,8 @@ function start(replica: Replica, step: Step): void {
   replica.stream.restarted = replica.journal.next > 0;
   if (replica.stream.restarted) replica.gaps.restartedAt = step.now;
   nameJournal(replica, step);
+  wantIndexes(replica);
+  replica.store.indexes.run(step);
   replica.scrub.start(replica, step);
   const base = replica.store.snapshot?.base;
   if (base) put(step, { kind: "dropHistory", base });
@@ -331,6 +345,7 @@ function receiveKey(replica: Replica, step: Step, from: ServerName, { regulatorE
 /** Retries the changes and fetches that were waiting for this application version. */
 function loaded(replica: Replica, step: Step, application: ApplicationPort): void {
   if (!replica.applications.add(application)) return;
+  wantIndexes(replica);
   wake(replica, step, [holdKeyOf({ kind: "version", version: application.version })]);
   retryFetches(replica, step);
 }
@@ -353,6 +368,7 @@ function runTimers(replica: Replica, step: Step): void {
   replica.damage.run(replica, step);
   replica.keys.run(replica, step);
   replica.derivedReads.run(replica, step);
+  replica.store.indexes.run(step);
 }
 
 function earliest(replica: Replica): number {

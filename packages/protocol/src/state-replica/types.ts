@@ -80,7 +80,7 @@ export interface StateReplicaConfiguration {
 
 /** Approximate cache sizes in bytes. Anything else is read back from the store or the journal on demand. */
 export interface ReplicaMemory {
-  /** Newest verified versions of hot objects. */
+  /** Newest verified versions of hot objects. The pages of local indexes take half as much again. */
   readonly headBytesMax: number;
   /** The filter of object names. The default is tiny, so that tests meet its false positives. */
   readonly filterBytes?: number;
@@ -132,7 +132,25 @@ export type StateReplicaInput =
   | (Instant & MastersInput)
   /** A result from a scrub's reader. */
   | (Instant & { readonly kind: "swept"; readonly sweep: number; readonly news: SweepEvent })
-  | (Instant & SnapshotInput);
+  | (Instant & SnapshotInput)
+  | (Instant & IndexInput);
+
+/** These may also come between the replay and the start, so that a replica has its indexes when it begins to serve. */
+export type IndexInput =
+  /** The versions whose local indexes are kept. Until this input, those are all deployed ones. */
+  | { readonly kind: "readyVersions"; readonly versions: readonly string[] }
+  | { readonly kind: "keysListed"; readonly token: number; readonly keys: readonly string[] };
+
+/**
+ * List the first few keys of the store that have this prefix and follow `after`, in order; none if there are no more.
+ * The answer must skip no row that exists now, and may name others.
+ */
+export interface ListKeysEffect {
+  readonly kind: "listKeys";
+  readonly token: number;
+  readonly prefix: string;
+  readonly after: string;
+}
 
 /**
  * If a base has been committed, `based` is the first input of a start. Only a checkpoint whose `through` exceeds the
@@ -182,4 +200,5 @@ export type StateReplicaEffect =
   | AcceptanceTestEffect
   | DeriveEffect
   | SweepEffect
+  | ListKeysEffect
   | SnapshotEffect;

@@ -29,6 +29,10 @@ export function compareKeys(one: string, other: string): number {
   return at === length ? one.length - other.length : rankOf(one.charCodeAt(at)) - rankOf(other.charCodeAt(at));
 }
 
+/** In order. */
+export const keysAfter = (keys: Iterable<string>, prefix: string, after: string): string[] =>
+  [...keys].filter((key) => key.startsWith(prefix) && compareKeys(key, after) > 0).sort(compareKeys);
+
 export interface RowStore {
   /** @throws StoreDamagedError instead of returning a wrong row, or none where there should be one */
   get(key: string): Uint8Array | undefined;
@@ -63,6 +67,11 @@ export class MemoryRows implements RowStore {
 
   delete(key: string): void {
     this.rows.delete(key);
+  }
+
+  /** For a replica's `listKeys`. */
+  keysAfter(prefix: string, after: string, count: number): string[] {
+    return keysAfter(this.rows.keys(), prefix, after).slice(0, count);
   }
 
   copy(): MemoryRows {

@@ -10,6 +10,7 @@ import {
   type CheckpointedEffect,
   type Core,
   type Hasher,
+  type ListKeysEffect,
   MemoryRows,
   type MissingHistory,
   type SendEffect,
@@ -65,6 +66,7 @@ const WALL_ERROR_MS = 40;
 const SYNC_MS = 0.2;
 const READ_MS = 0.3;
 const BUILD_MS = 40;
+const LISTED_KEYS = 8;
 const SNAPSHOT_EFFECTS: ReadonlySet<string> = new Set<SnapshotEffect["kind"]>([
   "buildSnapshot",
   "writeView",
@@ -289,6 +291,7 @@ export class Host {
       else if (effect.kind === "send") this.#dependencies.send(this, effect as SendEffect);
       else if (effect.kind === "readRecord") this.#read(effect as ReadEffect);
       else if (effect.kind === "repairRecord") this.#repair(effect as RepairEffect);
+      else if (effect.kind === "listKeys") this.#listKeys(effect as ListKeysEffect);
       else if (effect.kind === "sweep") this.#sweep(effect as SweepEffect);
       else if (SNAPSHOT_EFFECTS.has(effect.kind)) this.#useSnapshot(effect as SnapshotEffect);
       else this.#dependencies.perform(this, effect);
@@ -297,6 +300,12 @@ export class Host {
 
   #read({ number, token }: ReadEffect): void {
     this.#answer(() => ({ kind: "recordRead", number, token, record: this.disk.read(number) }));
+  }
+
+  /** The rows change while the answer is on its way. */
+  #listKeys({ token, prefix, after }: ListKeysEffect): void {
+    const keys = this.rows.keysAfter(prefix, after, LISTED_KEYS);
+    this.#answer(() => ({ kind: "keysListed", token, keys }), 10 * READ_MS);
   }
 
   #sweep(effect: SweepEffect): void {

@@ -5,7 +5,7 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { bytesOfRow, type Row, type RowStore, StoreDamagedError } from "@redoubt/protocol";
+import { bytesOfRow, compareKeys, keysAfter, type Row, type RowStore, StoreDamagedError } from "@redoubt/protocol";
 import { causeOf, type Changes, CheckedLevel, type Entry } from "./checked-level.ts";
 import { ENTRY_FILE, removeStore } from "./store-folder.ts";
 import { type StoreView, withChanges } from "./store-view.ts";
@@ -189,6 +189,17 @@ export class DiskStore implements RowStore {
     } catch (error) {
       throw this.#unreadable(error);
     }
+  }
+
+  /** The next keys with this prefix, in order. They skip no row that exists now, and may name deleted ones. */
+  async keysAfter(prefix: string, after: string, count: number): Promise<string[]> {
+    const changed = [this.#changes, ...this.#committing].flatMap((layer) =>
+      keysAfter(layer.keys(), prefix, after).filter((key) => layer.get(key) !== null),
+    );
+    const stored = (await this.#inTurn(() => this.#page(prefix, after))).map(([key]) => key);
+    const last = stored.at(-1);
+    const between = changed.filter((key) => last === undefined || compareKeys(key, last) < 0);
+    return [...new Set([...stored, ...between])].sort(compareKeys).slice(0, count);
   }
 
   /**

@@ -2,6 +2,7 @@
 import { INDEX_BUILD_OPERATION, INDEX_DROP_OPERATION, LIMITS } from "@redoubt/shared";
 import { z } from "zod";
 import { BATCH_OBJECT, conflictsName, conflictsPrefix } from "../../engine/constraints/build-batch.ts";
+import { recordsOf } from "../../engine/indexes/stored-names.ts";
 import type {
   AccessTemplate,
   ContractJson,
@@ -33,17 +34,22 @@ const recordsIn = (types: Iterable<ObjectContract>): string[] =>
 
 export function buildScopeOf(
   stored: ReadonlyMap<string, ObjectContract>,
-  { contract, built, dropped, checked }: IndexChange,
+  { contract, built, dropped, madeLocal, checked }: IndexChange,
   build: number,
 ): BuildScope {
-  const types = [...new Set([...built.map(({ type }) => type), ...checked])];
+  // Replicas build a local index themselves. They only need the records of upgraded values.
+  const needsObjects = ({ kind, type, stored: name }: ChangedPart): boolean => {
+    const next = contract.objects[type] as ObjectContract;
+    return kind !== "index" || !next.indexes?.[name]?.local || recordsOf(next, name) !== undefined;
+  };
+  const types = [...new Set([...built.filter(needsObjects).map(({ type }) => type), ...checked])];
   const own = types.flatMap((type) => [recordsPrefix(type, build), conflictsPrefix(build)]);
   const earlier = recordsIn(Object.keys(contract.objects).flatMap((type) => stored.get(type) ?? []));
   const kept = recordsIn(Object.values(contract.objects));
   const unneeded = [...own, ...earlier].filter((prefix) => !kept.includes(prefix));
   return {
     scanned: types.map((type) => `${type}/`),
-    obsolete: [...new Set([...dropped.flatMap(prefixesOf), ...unneeded])],
+    obsolete: [...new Set([...[...dropped, ...madeLocal].flatMap(prefixesOf), ...unneeded])],
     abandoned: [...new Set([...built.flatMap(prefixesOf), ...own])],
   };
 }

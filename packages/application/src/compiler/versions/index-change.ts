@@ -25,6 +25,8 @@ export interface IndexChange {
   readonly contract: ContractJson;
   readonly built: readonly ChangedPart[];
   readonly dropped: readonly ChangedPart[];
+  /** Indexes that replicas take over under their stored names, so that their pages are obsolete. */
+  readonly madeLocal: readonly ChangedPart[];
   /** Types whose objects move to the linked object cluster. */
   readonly moved: readonly string[];
   readonly converted: readonly string[];
@@ -40,8 +42,8 @@ export interface StoredFindings {
   readonly converted?: readonly string[];
 }
 
-export const hasWork = ({ built, dropped, moved, converted, checked }: IndexChange): boolean =>
-  built.length + dropped.length + moved.length + converted.length + checked.length > 0;
+export const hasWork = ({ built, dropped, madeLocal, moved, converted, checked }: IndexChange): boolean =>
+  built.length + dropped.length + madeLocal.length + moved.length + converted.length + checked.length > 0;
 
 /** Each type as the version that served it last has it. `served` is oldest first. */
 export const storedTypes = (served: readonly ContractJson[]): ReadonlyMap<string, ObjectContract> =>
@@ -56,7 +58,7 @@ export function planIndexChange(
 ): IndexChange {
   const [built, dropped, moved]: [ChangedPart[], ChangedPart[], string[]] = [[], [], []];
   const objects: Record<string, ObjectContract> = {};
-  const checked: string[] = [];
+  const [madeLocal, checked]: [ChangedPart[], string[]] = [[], []];
   for (const declared of Object.values(target.objects)) {
     const { type } = declared;
     const old = stored.get(type);
@@ -72,20 +74,23 @@ export function planIndexChange(
     if (!old) continue;
     built.push(...lackedBy(old, next));
     dropped.push(...lackedBy(next, old));
+    madeLocal.push(...madeLocalBy(old, next));
     if (next.linked && !old.linked) moved.push(type);
   }
-  if (canonicalJson(objects) === canonicalJson(target.objects))
-    return { contract: target, built, dropped, moved, converted, checked };
+  const work = { built, dropped, madeLocal, moved, converted, checked };
+  if (canonicalJson(objects) === canonicalJson(target.objects)) return { contract: target, ...work };
   const operations = Object.values(target.operations).map((each) => [each.name, withIndexNames(each, target, objects)]);
-  return {
-    contract: { ...target, objects, operations: Object.fromEntries(operations) },
-    built,
-    dropped,
-    moved,
-    converted,
-    checked,
-  };
+  return { contract: { ...target, objects, operations: Object.fromEntries(operations) }, ...work };
 }
+
+const indexOf = ({ indexes }: ObjectContract, { kind, stored }: IndexPart): IndexContract | undefined =>
+  kind === "index" ? indexes?.[stored] : undefined;
+
+/** The indexes whose pages `old` maintains as objects, and `next` leaves to the replicas. */
+export const madeLocalBy = (old: ObjectContract, next: ObjectContract): ChangedPart[] =>
+  partsOf(old)
+    .filter((part) => !indexOf(old, part)?.local && indexOf(next, part)?.local)
+    .map((part) => ({ ...part, type: old.type }));
 
 function needsCheck(old: ObjectContract, next: ObjectContract, build: number): boolean {
   // An upgrade may lead to values that an unchanged rule rejects, and a helper may have changed its meaning.
@@ -116,8 +121,6 @@ function withStoredNames(
       !fields.some((field) => changed.has(field)) &&
       (old.recordedBuilds?.[buildOf(stored)] ?? 0) <= declared.version,
   );
-  const indexOf = ({ indexes }: ObjectContract, { kind, stored }: IndexPart): IndexContract | undefined =>
-    kind === "index" ? indexes?.[stored] : undefined;
   const definitionOf = (type: ObjectContract, part: IndexPart): string => {
     const entry = uniqueEntryOf(type, part);
     if (entry) return uniqueDefinition(entry);
@@ -127,11 +130,13 @@ function withStoredNames(
   // An index that has counts keeps them, because the active version may go on reading them.
   const serves = (kept: IndexPart, part: IndexPart): boolean =>
     definitionOf(old, kept) === definitionOf(declared, part) &&
-    (!indexOf(old, kept)?.uncounted || indexOf(declared, part)?.uncounted === true);
+    (!indexOf(old, kept)?.uncounted || indexOf(declared, part)?.uncounted === true) &&
+    (!indexOf(old, kept)?.local || indexOf(declared, part)?.local === true);
   const parts = partsOf(declared).map((part) => {
     const at = usable.findIndex((each) => serves(each, part));
     const [kept] = at < 0 ? [] : usable.splice(at, 1);
-    const index = kept ? indexOf(old, kept) : indexOf(declared, part);
+    const [own, taken] = [indexOf(declared, part), kept && indexOf(old, kept)];
+    const index = taken ? { ...taken, ...(own?.local && { local: true }) } : own;
     return { ...part, index, name: part.stored, stored: kept?.stored ?? storedAs(part.stored, build) };
   });
   const indexes = parts.flatMap(({ index, stored }) => (index ? [[stored, index]] : []));
@@ -174,7 +179,7 @@ function withIndexNames(
 export const indexLayoutOf = ({ objects }: ContractJson): ReadonlyMap<string, string> =>
   new Map(
     Object.values(objects).map((type) => {
-      const parts = partsOf(type).map(({ kind, stored }) => `${kind} ${stored}`);
+      const parts = partsOf(type).map((part) => `${indexOf(type, part)?.local ? "local" : part.kind} ${part.stored}`);
       if (type.checkedAt !== undefined) parts.push(`checked ${type.checkedAt}`);
       return [type.type, [type.linked === true, ...parts.sort(), type.convertedAt ?? []].flat().join()];
     }),

@@ -34,10 +34,10 @@ function addPrefixes(now: ObjectContract, past: ObjectContract, prefixes: Map<st
       if (same) pair(holdersPrefix, stored, storedEntry(past, same));
       continue;
     }
-    if (index.exclusion) continue;
+    if (index.exclusion || index.local) continue;
     const records = recordsOf(now, stored);
-    for (const [name, { by, order, sum = [], uncounted, exclusion }] of Object.entries(past.indexes ?? {})) {
-      if (exclusion) continue;
+    for (const [name, { by, order, sum = [], uncounted, local, exclusion }] of Object.entries(past.indexes ?? {})) {
+      if (exclusion || local) continue;
       // An index is only usable together with the records of its build.
       const pastRecords = recordsOf(past, name) ?? null;
       const paired = records === undefined ? null : prefixes.get(records);

@@ -15,6 +15,9 @@ export interface ObjectChange {
   readonly after: unknown;
 }
 
+/** Items of arrays that one request may add to or remove from the indexes that replicas keep. @limit Contracts and queries */
+const LOCAL_ITEMS_MAX = 65_536;
+
 /** Thrown within a step when an object is missing. It is not an Error, because no stack is needed. */
 const MISSING = Symbol("missing");
 
@@ -23,6 +26,7 @@ export class IndexStore implements PageStore {
   readonly #written = new Map<string, unknown>();
   readonly #counters = new Map<string, string>();
   readonly #trees = new Map<string, IndexTree>();
+  #localItems = 0;
 
   constructor(reader: ObjectReader) {
     this.#reader = reader;
@@ -59,6 +63,13 @@ export class IndexStore implements PageStore {
     return name;
   }
 
+  /** A local index has no pages here that could count against the limits of a change. */
+  countItems(items: number): void {
+    this.#localItems += items;
+    if (this.#localItems > LOCAL_ITEMS_MAX)
+      throw new LimitExceeded(`the request changes more than ${LOCAL_ITEMS_MAX} items of indexed arrays`);
+  }
+
   /**
    * Runs one step. Once an object is missing, later steps only discover other missing ones, and their errors are
    * ignored.
@@ -76,11 +87,42 @@ export class IndexStore implements PageStore {
   }
 }
 
+type Values = Omit<ObjectChange, "object">;
+
 /** Most updates change no indexed field. */
-function isUnaffected({ by, order, sum }: IndexContract, { before, after }: ObjectChange): boolean {
+export function isUnaffected({ by, order, sum }: IndexContract, { before, after }: Values): boolean {
   const isSame = (field: string): boolean => jsonEqual(fieldValue(before, field), fieldValue(after, field));
   if (before === null || after === null) return false;
   return by.every(isSame) && order.map(orderPath).every(isSame) && (sum?.every(isSame) ?? true);
+}
+
+/** Visits the entries that go, and then those that come. In an index with sums, one that is kept does both. */
+export function changedEntries(
+  index: IndexContract,
+  key: string,
+  change: Values,
+  visit: (entry: Entry, isPresent: boolean, isKept: boolean) => void,
+): void {
+  const [before, after] = [entriesOf(index, key, change.before), entriesOf(index, key, change.after)];
+  const visitAll = (entries: readonly Entry[], isPresent: boolean, others: readonly Entry[]): void => {
+    if (entries.length === 0) return;
+    const kept = others.length > 0 ? new Set(others.map((entry) => JSON.stringify(entry))) : undefined;
+    for (const entry of entries) {
+      const isKept = kept?.has(JSON.stringify(entry)) === true;
+      if (!isKept || index.sum) visit(entry, isPresent, isKept);
+    }
+  };
+  visitAll(before, false, after);
+  visitAll(after, true, before);
+}
+
+/** The items of indexed arrays before and after a change. Any other field has one entry, which other limits bound. */
+function itemsIndexedBy(index: IndexContract, change: ObjectChange): number {
+  let items = 0;
+  for (const field of index.by)
+    for (const value of [fieldValue(change.before, field), fieldValue(change.after, field)])
+      if (Array.isArray(value)) items += value.length;
+  return items === 0 || isUnaffected(index, change) ? 0 : items;
 }
 
 export function updateIndex(
@@ -90,12 +132,10 @@ export function updateIndex(
   index: IndexContract,
   change: ObjectChange,
 ): void {
-  if (isUnaffected(index, change)) return;
-  const key = keyOfObject(change.object);
-  const [before, after] = [entriesOf(index, key, change.before), entriesOf(index, key, change.after)];
+  if (index.local) store.countItems(itemsIndexedBy(index, change));
+  if (index.local || isUnaffected(index, change)) return;
   const tree = store.treeOf(treeName(type, name), index);
-  const update = (entry: Entry, isPresent: boolean, isKept: boolean): void => {
-    if (isKept && !index.sum) return;
+  changedEntries(index, keyOfObject(change.object), change, (entry, isPresent, isKept) => {
     if (!isKept) store.attempt(() => void tree.update(entry, isPresent));
     if (index.uncounted) return;
     store.attempt(() => {
@@ -103,12 +143,5 @@ export function updateIndex(
       const row = isPresent ? change.after : change.before;
       store.set(counter, withRow(index, store.get(counter), row, isPresent ? 1 : -1));
     });
-  };
-  const updateAll = (entries: readonly Entry[], isPresent: boolean, others: readonly Entry[]): void => {
-    if (entries.length === 0) return;
-    const kept = new Set(others.map((entry) => JSON.stringify(entry)));
-    for (const entry of entries) update(entry, isPresent, kept.size > 0 && kept.has(JSON.stringify(entry)));
-  };
-  updateAll(before, false, after);
-  updateAll(after, true, before);
+  });
 }

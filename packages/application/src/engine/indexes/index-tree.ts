@@ -1,7 +1,7 @@
 /**
- * An index is a B+ tree whose pages are ordinary objects. An insert or a removal rewrites one leaf, and its parent only on a
- * split or a merge, so the bytes written do not grow with the index. Everything here is deterministic: testers repeat it and
- * compare the pages.
+ * An index is a B+ tree whose pages are objects, or rows of a replica. An insert or a removal rewrites one leaf, and its parent
+ * only on a split or a merge, so the bytes written do not grow with the index. Everything here is deterministic: testers
+ * repeat it and compare the pages.
  */
 import type { CompareEntries, Entry } from "./index-entries.ts";
 import { cutOf, INNER_SIZE_MAX, isOverfull, isUnderfull } from "./page-layout.ts";
@@ -73,6 +73,8 @@ export class IndexTree {
   readonly #compare: CompareEntries;
   /** A name that is built anew must be flattened and hashed anew for each lookup. */
   readonly #names = new Map<number, string>();
+  /** The entry just removed was the first of its leaf, so a page above may have it as a separator. */
+  #wasFirst = false;
 
   constructor(store: PageStore, name: string, compare: CompareEntries) {
     this.#store = store;
@@ -82,6 +84,7 @@ export class IndexTree {
 
   /** Inserts or removes the entry. Returns false if nothing changed. */
   update(entry: Entry, isPresent: boolean): boolean {
+    this.#wasFirst = false;
     const before = this.#load(ROOT, undefined);
     const root = this.#updated(before, entry, isPresent);
     if (!root) return false;
@@ -94,7 +97,23 @@ export class IndexTree {
       this.#save(ROOT, this.#load(onlyChild, (root.height ?? 1) - 1));
       this.#save(onlyChild, null);
     } else if (root !== before) this.#save(ROOT, root);
+    if (this.#wasFirst) this.#replaceSeparator(entry);
     return true;
+  }
+
+  /** Puts the next entry in the place of a removed one, whose values must not outlive their row. */
+  #replaceSeparator(removed: Entry): void {
+    let id = ROOT;
+    let page = this.#load(id, undefined);
+    let holder: { readonly id: number; readonly page: Page; readonly at: number } | undefined;
+    while (page.children) {
+      const at = this.#positionAfter(page.entries, removed);
+      if (at > 0 && this.#compare(page.entries[at - 1] as Entry, removed) === 0) holder = { id, page, at: at - 1 };
+      id = page.children[at] as number;
+      page = this.#load(id, (page.height ?? 1) - 1);
+    }
+    const [next] = page.entries;
+    if (holder && next) this.#save(holder.id, { ...holder.page, entries: holder.page.entries.with(holder.at, next) });
   }
 
   /** The entries just before and after this one, if they agree with it in the first `columns`. It need not be in the tree. */
@@ -124,6 +143,7 @@ export class IndexTree {
     if (!children) {
       const previous = entries[at - 1];
       if (isPresent === (previous !== undefined && this.#compare(previous, entry) === 0)) return undefined;
+      this.#wasFirst = !isPresent && at === 1;
       return { entries: isPresent ? entries.toSpliced(at, 0, entry) : entries.toSpliced(at - 1, 1) };
     }
     const id = children[at] as number;

@@ -15,26 +15,47 @@ const READS_MAX = 16 * LIMITS.versionsPerChangeMax;
 
 export type Read = readonly [object: string, value: unknown];
 
+/** The pages and counts of local indexes. They differ between replicas, so they count against no limit and are no reads. */
+export interface LocalPages {
+  /** The definitions of the indexes, by name prefix. */
+  readonly prefixes: ReadonlyMap<string, string>;
+  /** Only a replica has them. */
+  readonly read: ((definition: string, page: string) => unknown) | undefined;
+}
+
 export class ObjectReader {
   /** Every object asked for, in order, including the missing ones. */
   readonly needed = new Set<string>();
   readonly missing = new Set<string>();
   readonly #read: ReadObject;
+  readonly #local: LocalPages | undefined;
   #reads = 0;
   #recorded: Read[] | undefined;
 
-  constructor(read: ReadObject) {
+  constructor(read: ReadObject, local?: LocalPages) {
     this.#read = read;
+    this.#local = local;
   }
 
   get(object: string): unknown {
-    this.needed.add(object);
-    if (this.needed.size > LIMITS.versionsPerChangeMax || ++this.#reads > READS_MAX)
-      throw new LimitExceeded(`the request needs more than ${LIMITS.versionsPerChangeMax} objects and index pages`);
-    const value = this.#read(object);
+    const end = this.#local && object.startsWith("$") ? object.lastIndexOf("/") + 1 : 0;
+    const definition = end > 0 ? this.#local?.prefixes.get(object.slice(0, end)) : undefined;
+    const value = definition === undefined ? this.#object(object) : this.#page(definition, object.slice(end));
     if (value === undefined) this.missing.add(object);
     this.#recorded?.push([object, value]);
     return value;
+  }
+
+  #page(definition: string, page: string): unknown {
+    if (!this.#local?.read) throw new Error("only a replica can query this index");
+    return this.#local.read(definition, page);
+  }
+
+  #object(object: string): unknown {
+    this.needed.add(object);
+    if (this.needed.size > LIMITS.versionsPerChangeMax || ++this.#reads > READS_MAX)
+      throw new LimitExceeded(`the request needs more than ${LIMITS.versionsPerChangeMax} objects and index pages`);
+    return this.#read(object);
   }
 
   /** Runs `work`, and lists what it read. */

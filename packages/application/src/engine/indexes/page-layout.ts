@@ -16,6 +16,12 @@ function charactersOf({ entries }: Page): number {
   return characters;
 }
 
+/** An estimate, which also covers a count. */
+export function heapBytesOfPage(value: unknown): number {
+  const page = value as Page | null;
+  return page && Array.isArray(page.entries) ? 128 + 128 * page.entries.length + charactersOf(page) : 128;
+}
+
 /** Every insert rewrites a leaf, so leaves of long entries are kept short. */
 export function isOverfull(page: Page): boolean {
   if (sizeOf(page) > (page.children ? INNER_SIZE_MAX : LEAF_SIZE_MAX)) return true;

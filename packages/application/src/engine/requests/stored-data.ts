@@ -15,6 +15,7 @@ import type { FieldProblem } from "../../model/names/template.ts";
 import { type DataFailure, deriveIndexWrites, failureOf } from "../constraints/index-writes.ts";
 import { conflictFailure } from "../constraints/reports.ts";
 import { upcomingPages } from "../indexes/index-tree.ts";
+import { LocalIndex, localIndexesOf, type ReadPage } from "../indexes/local-index.ts";
 import { LimitExceeded, type ReadObject } from "../indexes/object-reader.ts";
 import { QueryCache } from "../indexes/query-cache.ts";
 import { ParsedObjects, type ParseObject } from "../records/parsed-objects.ts";
@@ -64,6 +65,16 @@ export class StoredData {
     this.#requests = new KnownRequests(contract);
   }
 
+  /** The definitions of the indexes that replicas keep for this contract. */
+  get localIndexes(): string[] {
+    return [...new Set(localIndexesOf(this.#contract).values())];
+  }
+
+  /** The definition may be of any contract. */
+  openIndex(definition: string): LocalIndex {
+    return new LocalIndex(definition);
+  }
+
   /** What input and ticket name, and the prefixes of what stored data may add. The error names the wrong field. */
   declare(name: string, input: unknown, ticket: TicketFacts | undefined): Declaration {
     if (name === REPAIR_OPERATION) return declareRepair(this.#contract, input);
@@ -102,6 +113,7 @@ export class StoredData {
     inputText: string,
     read: ReadBytes,
     readNew?: ReadBytes,
+    pages?: ReadPage,
   ): Failed | { readonly kind: "resolved"; readonly access: readonly Declared[]; readonly scope: Scope } {
     const operation = operationOf(this.#contract, ticket.operation);
     if (!operation) return { kind: "failed", reason: "thrown", detail: "the contract has no such operation" };
@@ -110,7 +122,7 @@ export class StoredData {
       const bytes = read(object);
       return bytes === undefined && readNew && request.facts.hasOwnId(object) ? readNew(object) : bytes;
     };
-    const scope = resolveScope(request, request.facts, this.#reader(readAny), this.#queries);
+    const scope = resolveScope(request, request.facts, this.#reader(readAny), this.#queries, pages);
     if (scope.kind === "failed") return failed(scope);
     const access = scope.reads.map((object) => this.#forCores(scope.access.get(object) ?? { object, mode: "read" }));
     return { kind: "resolved", access, scope };

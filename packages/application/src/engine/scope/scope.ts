@@ -19,6 +19,7 @@ import { type DataFailure, failureOf } from "../constraints/index-writes.ts";
 import { decodeCursor } from "../indexes/cursor.ts";
 import { runDistinct } from "../indexes/distinct.ts";
 import type { Entry } from "../indexes/index-entries.ts";
+import { localIndexesOf, type ReadPage } from "../indexes/local-index.ts";
 import { LimitExceeded, ObjectReader, type ReadObject } from "../indexes/object-reader.ts";
 import type { QueryCache } from "../indexes/query-cache.ts";
 import { type Paging, runQuery } from "../indexes/query.ts";
@@ -82,8 +83,9 @@ export function resolveScope(
   facts: RequestFacts,
   read: ReadObject,
   queries?: QueryCache<PageResult>,
+  pages?: ReadPage,
 ): Scope | DataFailure {
-  const reader = new ObjectReader(read);
+  const reader = new ObjectReader(read, { prefixes: localIndexesOf(request.contract), read: pages });
   const policy = new PolicyScopeBuilder(facts.principal, (object) => reader.get(object));
   const resolver = new Resolver(request, facts, queries, policy);
   try {

@@ -70,6 +70,8 @@ export interface IndexContract {
   readonly sum?: readonly string[];
   /** No query counts its groups, so their sizes are not stored. */
   readonly uncounted?: true;
+  /** Added by the bundler: only derived reads query it, so each replica keeps it itself and its pages are no objects. */
+  readonly local?: true;
   readonly exclusion?: Exclusion;
 }
 

@@ -51,7 +51,7 @@ const INDEX_PREFIXES = [...INDEX_KINDS, "$indexed"].map((kind) => `${kind}/`);
 /** The name prefixes of all index objects of a type. */
 export const indexPrefixesOf = (type: string): string[] => INDEX_KINDS.map((kind) => `${kind}/${type}.`);
 
-const digestOf = (values: readonly unknown[]): string => nameHash(canonicalJson(values)).slice(0, 40);
+export const groupDigest = (values: readonly unknown[]): string => nameHash(canonicalJson(values)).slice(0, 40);
 
 /** The name prefix of an index's pages. */
 export const treeName = (type: string, index: string): string => `$index/${type}.${index}/`;
@@ -59,12 +59,12 @@ export const treeName = (type: string, index: string): string => `$index/${type}
 export const countsPrefix = (type: string, index: string): string => `$count/${type}.${index}/`;
 
 export const countName = (type: string, index: string, group: readonly unknown[]): string =>
-  countsPrefix(type, index) + digestOf(group);
+  countsPrefix(type, index) + groupDigest(group);
 
 export const holdersPrefix = (type: string, unique: string): string => `$unique/${type}.${unique}/`;
 
 export const uniqueName = (type: string, unique: string, values: readonly unknown[]): string =>
-  holdersPrefix(type, unique) + digestOf(values);
+  holdersPrefix(type, unique) + groupDigest(values);
 
 /** Followed by an object's key: the values under which this build indexed it. */
 export const recordsPrefix = (type: string, build: number | string): string => `$indexed/${type}.${build}/`;

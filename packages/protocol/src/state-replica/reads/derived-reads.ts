@@ -13,7 +13,7 @@ import {
   type ServerName,
   workOfReads,
 } from "@redoubt/shared";
-import type { DerivedOutcome } from "../../application-port.ts";
+import type { DerivedOutcome, ReadBytes, ReadPage } from "../../application-port.ts";
 import { put, send } from "../../core.ts";
 import { digestReply } from "../../digests.ts";
 import { Queue } from "../../queue.ts";
@@ -21,7 +21,7 @@ import type { Replica, Step } from "../context.ts";
 import { isOpenForChanges } from "../storage/clusters.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
-import { type StateAtPoint, stateAtPoint, type VersionAtPoint } from "./read-point.ts";
+import { pagesAt, type PointState, stateAtPoint, type VersionAtPoint } from "./read-point.ts";
 
 /** Derived reads that wait in one replica; it declines further ones. @limit Replication */
 const WAITING_MAX = 1_024;
@@ -93,20 +93,27 @@ export class DerivedReads {
     while (this.#queued.size > 0 && !store.objects.isBusy) this.#queued.shift()?.(step);
   }
 
-  #start(replica: Replica, step: Step, open: OpenRound, read: DerivedRead, state: StateAtPoint, needs: Needs): void {
+  #start(replica: Replica, step: Step, open: OpenRound, read: DerivedRead, state: PointState, needs: Needs): void {
     const { index, input, applicationVersion } = read;
     const data =
       this.#characters < WAITING_CHARACTERS_MAX ? replica.applications.of(applicationVersion)?.data : undefined;
     const versions: VersionAtPoint[] = [];
     let isComplete = true;
     let characters = input.length;
-    const resolved = data?.resolve(read, input, (object) => {
+    const pages = pagesAt(replica.store, state, needs);
+    const readPage: ReadPage = (definition, page) => {
+      const value = pages(definition, page);
+      isComplete &&= value !== undefined;
+      return value;
+    };
+    const readBytes: ReadBytes = (object) => {
       const version = state(object, needs);
       if (version) versions.push(version);
       else isComplete = false;
       characters += version?.bytes?.length ?? 0;
       return version?.bytes;
-    });
+    };
+    const resolved = data?.resolve(read, input, readBytes, undefined, readPage);
     if (needs.size > 0) return;
     if (!resolved || !isComplete) this.#finish(step, open, index, DECLINED);
     else if (resolved.kind === "failed")

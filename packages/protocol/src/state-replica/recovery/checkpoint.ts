@@ -17,7 +17,7 @@ import {
 } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../../core.ts";
 import { summarize } from "../../digests.ts";
-import type { MemoryRows } from "../../store/row-store.ts";
+import { MemoryRows } from "../../store/row-store.ts";
 import { StateChecksum } from "../../store/state-checksum.ts";
 import type { Replica } from "../context.ts";
 import type { FetchedBatch } from "../decisions/fetched-changes.ts";
@@ -71,12 +71,18 @@ export function restoreCheckpoint(replica: Replica, parts: readonly Uint8Array[]
 
 type SavedState = Checkpoint & { readonly rows: MemoryRows };
 
-/** Whether two checkpoints hold the same state. Rows of a snapshot that was never installed are not in the journal. */
+/**
+ * Whether two checkpoints hold the same state. Rows of a snapshot that was never installed are not in the journal, and
+ * neither are the pages of local indexes, which depend on when they were built.
+ */
 export function isSameState(one: SavedState, other: SavedState): boolean {
   const isSamePart = (index: number): boolean =>
     isSameBytes(one.parts[index] as Uint8Array, other.parts[index] as Uint8Array);
-  return isSamePart(0) && (!isSamePart(1) || one.rows.equals(other.rows));
+  return isSamePart(0) && (!isSamePart(1) || journalled(one.rows).equals(journalled(other.rows)));
 }
+
+const journalled = ({ rows }: MemoryRows): MemoryRows =>
+  new MemoryRows([...rows].filter(([key]) => !/^\d+x/.test(key)));
 
 const isSameBytes = (one: Uint8Array, other: Uint8Array): boolean =>
   one.length === other.length && one.every((byte, index) => byte === other[index]);

@@ -42,7 +42,8 @@ export class Replaying {
     }
   }
 
-  #finishSnapshot(replica: Replica): void {
+  /** Call when no further part of the snapshot, and no record from before its mark, will follow. */
+  finishSnapshot(replica: Replica): void {
     if (this.#start?.finish(replica) === false) this.#damagedAt = 0;
     this.#start = undefined;
   }
@@ -53,7 +54,7 @@ export class Replaying {
       this.#start.record(number, record);
       return;
     }
-    this.#finishSnapshot(replica);
+    this.finishSnapshot(replica);
     if (this.#damagedAt === undefined && record.kind === "damaged") this.#damagedAt = number;
     if (this.#damagedAt === undefined) replay(replica, record, number);
     else if (record.kind === "identity" && record.abandoned?.from === this.#damagedAt) {
@@ -64,7 +65,7 @@ export class Replaying {
 
   /** Later messages wait until the new identity is durable. */
   ended(replica: Replica, step: Step): void {
-    this.#finishSnapshot(replica);
+    this.finishSnapshot(replica);
     const from = this.#damagedAt;
     if (from === undefined) return;
     const identity = replica.configuration.journalIdentity;

@@ -124,8 +124,11 @@ export class ObjectStore {
     return version;
   }
 
-  /** Marks the object's oldest pending version as verified. `verdict`: its batch's {@link passDigest}. */
-  verify(oldest: PendingVersion, record: RecordNumber, verdict: Digest): void {
+  /**
+   * Marks the object's oldest pending version as verified, and returns the one that it replaces.
+   * @param verdict its batch's {@link passDigest}
+   */
+  verify(oldest: PendingVersion, record: RecordNumber, verdict: Digest): StoredVersion | undefined {
     const { stored } = oldest;
     const { object } = stored;
     const pending = this.#pending.get(object);
@@ -139,6 +142,7 @@ export class ObjectStore {
     this.#verified.replace(before, head);
     // A cached object is always admitted, so no older version stays.
     if (this.#heads.admits(object)) this.#heads.set(object, head, head.length);
+    return before?.stored;
   }
 
   /** Takes the newest version away; it must be this one. */

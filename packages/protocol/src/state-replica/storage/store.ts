@@ -18,10 +18,12 @@ import {
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { ApplicationPort } from "../../application-port.ts";
+import type { Applications } from "../../applications.ts";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { digestText, passDigest, summarize } from "../../digests.ts";
 import { RecentKeys } from "../../recent.ts";
 import type { RowStore } from "../../store/row-store.ts";
+import { LocalIndexes } from "../indexes/local-indexes.ts";
 import type { ReplicaMemory } from "../types.ts";
 import { AbortedChanges } from "./aborted-changes.ts";
 import { type ClusterTable, tipOf } from "./clusters.ts";
@@ -58,6 +60,7 @@ interface Insertion {
 export class ReplicaStore {
   readonly clusters: ClusterTable;
   readonly objects: ObjectStore;
+  readonly indexes: LocalIndexes;
   readonly ended = new AbortedChanges();
   /** Records that a waiting task needs (`record-reads.ts`). */
   readonly pinned = new Map<RecordNumber, ReadRecord>();
@@ -83,7 +86,7 @@ export class ReplicaStore {
 
   constructor(
     hasher: Hasher,
-    application: Pick<ApplicationPort, "clusterOf">,
+    application: Pick<ApplicationPort, "clusterOf"> & Partial<Pick<Applications, "openIndex">>,
     clusters: ClusterTable,
     rows: RowStore,
     memory = DEFAULT_MEMORY,
@@ -94,6 +97,8 @@ export class ReplicaStore {
     this.#rows = rows;
     this.#filterBytes = memory.filterBytes ?? FILTER_BYTES;
     this.objects = new ObjectStore(hasher, memory, this.stateOf(0));
+    const openIndex = (definition: string) => application.openIndex?.(definition);
+    this.indexes = new LocalIndexes(rows, this.objects, openIndex, memory.headBytesMax / 2);
     this.#recent = new RecentlyUsed(memory.recordBytesMax, ({ digest }) => this.#recentByDigest.delete(digest));
   }
 
@@ -176,6 +181,7 @@ export class ReplicaStore {
   trim(): void {
     this.#recent.trim();
     this.objects.trim();
+    this.indexes.trim();
   }
 
   #keep(number: RecordNumber, batch: StoredBatch): void {
@@ -315,7 +321,10 @@ export class ReplicaStore {
       state.verifiedHead = digest;
     }
     const verdict = passDigest(this.#hasher, digest);
-    for (const version of versions) this.objects.verify(version, place.number, verdict);
+    for (const version of versions) {
+      const before = this.objects.verify(version, place.number, verdict);
+      this.indexes.verified(version.stored.object, before?.bytes ?? null, version.stored.bytes);
+    }
     batch.status = "verified";
     for (const entry of batch.entries)
       this.objects.verified.addRecord(requestIdOf(entry), place.number, this.firstRecord);

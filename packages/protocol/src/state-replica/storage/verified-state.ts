@@ -4,6 +4,7 @@
  *   <generation>o<name>         the object's newest verified version, its C2 and its journal record
  *   <generation>n<page>         the hashes of all names, from which their filter is rebuilt
  *   <generation>r<request ID>   the records that may hold the outcome of a request whose ID begins like this
+ *   <generation>x…              its local indexes (`indexes/local-indexes.ts`)
  *
  * A snapshot that will replace the state is loaded under a new generation, while the old one still serves.
  */
@@ -95,6 +96,7 @@ export class VerifiedState {
   readonly generation: number;
   /** Begins the key of every object's row. */
   readonly objectPrefix: string;
+  readonly indexPrefix: string;
   checksum = new StateChecksum();
   readonly #hasher: Hasher;
   readonly #rows: RowStore;
@@ -107,6 +109,7 @@ export class VerifiedState {
     this.generation = generation;
     this.#names = new NameFilter(rows, `${generation}n`, filterBytes);
     this.objectPrefix = `${generation}o`;
+    this.indexPrefix = `${generation}x`;
     this.#requests = `${generation}r`;
   }
 
@@ -173,7 +176,7 @@ export class VerifiedState {
   /** Earlier generations, and the requests whose records all lie before `first`. */
   obsoleteRows(first: RecordNumber): ObsoleteRows[] {
     const earlier = Array.from({ length: this.generation }, (_, generation) =>
-      ["n", "o", "r"].map((table) => generation + table),
+      ["n", "o", "r", "x"].map((table) => generation + table),
     );
     return [
       ...earlier.flat().map((prefix) => ({ prefix, isObsolete: () => true })),

@@ -87,6 +87,8 @@ export class ApplicationVersions {
       notLoadedOn: (hash) => notLoadedOn(parts, hash),
       publish: () => this.#publish(),
       contractOf: (hash) => this.contractOf(hash),
+      deployed: () => this.deployed,
+      pageRemover: (number) => this.#bundles.pageRemover(this.deployed, number),
       commit: async ({ choice, source, by, action }) => {
         const previous = this.current;
         await this.#record(choice, source, by);

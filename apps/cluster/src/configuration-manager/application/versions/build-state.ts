@@ -44,6 +44,8 @@ export const buildStateSchema = z.object({
   build: buildSchema.optional(),
   /** Oldest first. */
   cleanups: z.array(z.object({ builder: z.string(), prefixes: names, progress: progressSchema })),
+  /** A cleanup has been queued for the pages that releases up to 0.4.0 stored for local indexes. */
+  hasQueuedStoredPages: z.boolean().optional(),
 });
 
 export type BuildState = z.infer<typeof buildStateSchema>;

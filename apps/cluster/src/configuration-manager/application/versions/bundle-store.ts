@@ -10,12 +10,13 @@ import {
   type ContractJson,
   declaredName,
   type IndexChange,
+  localPrefixesOf,
   planIndexChange,
   type StoredFindings,
   storedTypes,
   withEarlierLogouts,
 } from "@redoubt/application/internal";
-import { type LoadedApplication, loadApplication } from "../../../applications/load-application.ts";
+import { type LoadedApplication, loadApplication, readManifest } from "../../../applications/load-application.ts";
 import { deriveBundle } from "../../../applications/packed-bundle.ts";
 import { AdministrationError } from "../../api/actor.ts";
 import type { Build } from "./build-state.ts";
@@ -104,6 +105,21 @@ export class BundleStore {
   async serving({ source, change: { contract } }: Takeover): Promise<string> {
     const isAsDeclared = JSON.stringify(contract) === JSON.stringify(this.load(source));
     return isAsDeclared ? source : deriveBundle(source, { ...contract, source }, this.#folder);
+  }
+
+  /**
+   * A bundle that deletes the pages which releases up to 0.4.0 stored for local indexes. Nothing maintains them, so they
+   * would keep the values of deleted objects. Undefined if there can be none.
+   * @param deployed the active version last
+   */
+  async pageRemover(deployed: readonly string[], number: number) {
+    const served = deployed.map((hash) => this.contractOf(hash));
+    const prefixes = [...localPrefixesOf(storedTypes(served).values()).keys()];
+    if (prefixes.length === 0 || deployed.every((hash) => readManifest(join(this.#folder, hash)).format > 1)) return;
+    const active = served.at(-1) as ContractJson;
+    const source = active.source ?? (deployed.at(-1) as string);
+    const contract = builderContract(active, { scanned: [], obsolete: prefixes, abandoned: [] }, number, false);
+    return { builder: await deriveBundle(source, { ...contract, source }, this.#folder), prefixes };
   }
 
   async builder({

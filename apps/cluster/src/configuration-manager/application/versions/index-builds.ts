@@ -3,7 +3,7 @@
  * (ADR 0046). Its state is in the database, so the next manager continues where this one stopped.
  */
 import { join } from "node:path";
-import type { ContractJson } from "@redoubt/application/internal";
+import { type ContractJson, madeLocalBy, storedTypes } from "@redoubt/application/internal";
 import type { ManagerOpening } from "@redoubt/database";
 import {
   BUILD_START,
@@ -40,6 +40,7 @@ const SAVE_MS = 1_000;
 const POLL_MS = 10;
 /** A build rests between its steps only if a client's request came within this time. */
 const TRAFFIC_MS = 3_000;
+const PLANNED_EARLIER = "an upgrade of Redoubt has changed which indexes it needs. Deploy it again.";
 
 export interface IndexBuildParts extends BuildLinks {
   readonly database: Pick<ManagerDatabase, "answering">;
@@ -59,6 +60,9 @@ export interface BuildHost {
   /** Announces {@link IndexBuilds.bundles} and {@link IndexBuilds.proposed}. */
   publish(): void;
   contractOf(hash: string): ContractJson;
+  /** The active version last. */
+  deployed(): readonly string[];
+  pageRemover(number: number): Promise<{ builder: string; prefixes: string[] } | undefined>;
   /** Records the choice that the regulator has accepted. */
   commit(build: Build): Promise<void>;
 }
@@ -82,6 +86,7 @@ export class IndexBuilds {
   /** Changes of the state, one after another. */
   #saving: Promise<unknown> = Promise.resolve();
   #savedAt = 0;
+  #mayHaveStoredPages = false;
 
   constructor(parts: IndexBuildParts, host: BuildHost) {
     this.#parts = parts;
@@ -111,6 +116,7 @@ export class IndexBuilds {
 
   open({ settings }: Pick<ManagerOpening, "settings">): void {
     this.#state = buildStateSchema.safeParse(settings.get(SETTING)).data ?? this.#state;
+    this.#mayHaveStoredPages = !this.#state.hasQueuedStoredPages;
     this.#startJobs();
     this.jobs.open();
     this.#cleanups.open();
@@ -118,11 +124,29 @@ export class IndexBuilds {
 
   #startJobs(): void {
     const { last, cleanups, build } = this.#state;
-    if (!build) return;
-    const { by: startedBy, startedAt, version, end } = build;
-    const title = `The change of indexes for version ${version}`;
-    if (!end) this.jobs.start({ subject: String(last), title, startedBy, startedAt, data: last });
+    const startedBy = build?.by ?? "manager";
+    if (build && !build.end) {
+      const title = `The change of indexes for version ${build.version}`;
+      this.jobs.start({ subject: String(last), title, startedBy, startedAt: build.startedAt, data: last });
+    } else if (this.#mayHaveStoredPages) void this.#queueStoredPages();
     if (cleanups.length > 0) this.#cleanups.start({ title: "The removal of unused indexes", startedBy, data: null });
+  }
+
+  /** After a failure, the next poll tries again. */
+  async #queueStoredPages(): Promise<void> {
+    this.#mayHaveStoredPages = false;
+    try {
+      const remover = await this.#host.pageRemover(this.nextNumber);
+      if (!remover) return;
+      await this.#save((state) => ({
+        ...state,
+        bundles: [...new Set([...state.bundles, remover.builder])],
+        cleanups: [...state.cleanups, { ...remover, progress: BUILD_START }],
+        hasQueuedStoredPages: true,
+      }));
+    } catch {
+      this.#mayHaveStoredPages = true;
+    }
   }
 
   /** A restored database may have forgotten a build whose objects are stored. */
@@ -165,11 +189,11 @@ export class IndexBuilds {
 
   /** Resolves once the build is recorded. */
   async start(build: Omit<Build, "progress">): Promise<void> {
-    await this.#save(({ bundles, cleanups }) => ({
+    await this.#save((state) => ({
+      ...state,
       last: this.nextNumber,
-      bundles: [...new Set([...bundles, build.source, build.builder, build.choice.current])],
+      bundles: [...new Set([...state.bundles, build.source, build.builder, build.choice.current])],
       build: { ...build, progress: BUILD_START },
-      cleanups,
     }));
   }
 
@@ -183,6 +207,7 @@ export class IndexBuilds {
     const { afterStep, choice, builder, scope, progress, total } = build;
     const activated: BuildEnd = { state: "done", detail: "the version was activated", duplicates: [] };
     if (afterStep !== undefined && (await this.#switch(job, afterStep))) return activated;
+    if (this.#lacksPages(choice.current)) return { state: "failed", detail: PLANNED_EARLIER, duplicates: [] };
     const isInterrupted = (): boolean => job.stored.cancelledBy !== undefined;
     while (this.jobs.obstacle() && !isInterrupted()) await job.sleep(POLL_MS, this.jobs.obstacle());
     for (const hash of [builder, choice.current])
@@ -214,6 +239,13 @@ export class IndexBuilds {
     return outcome.kind === "done" ? activated : failureOf(outcome);
   }
 
+  /** A release without local indexes planned this build, and counted on pages that the active version has given up. */
+  #lacksPages(target: string): boolean {
+    const stored = storedTypes(this.#host.deployed().map((hash) => this.#host.contractOf(hash)));
+    const types = Object.values(this.#host.contractOf(target).objects);
+    return types.some((type) => madeLocalBy(type, stored.get(type.type) ?? type).length > 0);
+  }
+
   #end(end: BuildEnd): Promise<void> {
     return this.#save((state) => {
       const { builder, scope } = state.build as Build;
@@ -228,6 +260,8 @@ export class IndexBuilds {
     const [[cleanup], obstacle] = [this.#state.cleanups, this.#cleanups.obstacle()];
     if (!cleanup || obstacle) return obstacle ?? done("they are deleted");
     const { builder, prefixes, progress } = cleanup;
+    const lacking = progress.done === 0 ? this.#host.notLoadedOn(builder) : [];
+    if (lacking.length > 0) return working(`waiting for ${lacking.join(", ")} to load it`);
     job.report(working(`${progress.done} index objects deleted`));
     const outcome = await this.#carryOut(job, {
       steps: dropIndexes({ prefixes, progress, now: this.#parts.jobs.clock.monotonicMs }),

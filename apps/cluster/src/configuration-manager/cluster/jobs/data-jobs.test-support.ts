@@ -38,6 +38,8 @@ export function indexBuild(): Boot {
       notLoadedOn: () => [],
       publish,
       contractOf: () => contract,
+      deployed: () => [],
+      pageRemover: async () => undefined,
       commit: () => outside(() => void Object.assign(orders, { recorded: 1 })),
     });
     builds.open({ settings });

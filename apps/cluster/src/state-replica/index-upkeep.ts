@@ -1,0 +1,77 @@
+/** The driver's part in a replica's local indexes: it names the versions that need them, and lists keys for their builds. */
+import { setTimeout as pause } from "node:timers/promises";
+import type { ListKeysEffect, StateReplica, StateReplicaEffect, StateReplicaInput } from "@redoubt/protocol";
+import type { DiskStore } from "../adapters/store/disk-store.ts";
+import type { Driver } from "../runtime/driver.ts";
+import type { ComponentBasis } from "../server-base/component.ts";
+
+/** The core indexes this many objects in one step, which takes some 20 ms. */
+const KEYS_MAX = 512;
+const RETRY_MS = 1_000;
+const POLL_MS = 10;
+/** Turns objects into the bytes in which a start reports its progress. */
+const OBJECT_BYTES = 512;
+
+interface IndexUpkeepParts extends Pick<ComponentBasis, "server" | "applications"> {
+  readonly core: StateReplica;
+  readonly store: DiskStore;
+  readonly driver: () => Driver<StateReplicaInput, StateReplicaEffect>;
+}
+
+export class IndexUpkeep {
+  /** Undefined once it is closed, so that a listener does not keep a replaced core in memory. */
+  #parts: IndexUpkeepParts | undefined;
+  #last = { building: 0, damaged: 0 };
+
+  constructor(parts: IndexUpkeepParts) {
+    this.#parts = parts;
+  }
+
+  /** Call between the replay and the start. After an upgrade or a restore, no other replica could answer queries meanwhile. */
+  async build(onProgress: (leftBytes: number) => void): Promise<void> {
+    this.#parts?.applications.onReady(this.#nameVersions);
+    this.#nameVersions();
+    for (let core = this.#parts?.core; core?.localIndexes.building; core = this.#parts?.core) {
+      onProgress(OBJECT_BYTES * Math.max(1, core.memory.objects - core.localIndexes.scanned));
+      await pause(POLL_MS);
+    }
+    onProgress(0);
+  }
+
+  readonly #nameVersions = (): void =>
+    this.#parts?.driver().input({ kind: "readyVersions", versions: [...this.#parts.applications.ready] });
+
+  async list({ token, prefix, after }: ListKeysEffect): Promise<void> {
+    while (this.#parts) {
+      const { store, driver, server } = this.#parts;
+      const keys = await store.keysAfter(prefix, after, KEYS_MAX).catch(({ message: error }: Error) => {
+        if (this.#parts) server.log.warn({ error }, "the store's keys could not be listed");
+      });
+      if (!keys) {
+        await pause(RETRY_MS, undefined, { ref: false });
+        continue;
+      }
+      await driver().untilStoreHasRoom();
+      this.#report();
+      driver().input({ kind: "keysListed", token, keys });
+      this.#report();
+      return;
+    }
+  }
+
+  #report(): void {
+    if (!this.#parts) return;
+    const { core, server } = this.#parts;
+    const [before, now] = [this.#last, core.localIndexes];
+    this.#last = now;
+    if (now.damaged > before.damaged) server.log.warn("an index was damaged, and is being built again");
+    if (now.building > 0 || before.building === 0) return;
+    server.log.info({ objects: now.scanned }, "the indexes are built");
+    // A deployment waits for this report.
+    server.healthChanged();
+  }
+
+  close(): void {
+    this.#parts = undefined;
+  }
+}
