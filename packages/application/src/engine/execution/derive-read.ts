@@ -88,12 +88,12 @@ function replyOf(
   const routine = routines.get(operation.name);
   // The exposed view has data of its own, so only `accept` would use the whole objects.
   const view = viewOf(record, policy?.exposed && !routine?.accept ? undefined : results);
-  const request = { contract, policies, record, scope, lookedUp: all.reads };
+  const request = { contract, policies, record, scope, lookedUp: all.reads, notes, readable: new Set<string>() };
   const due = dueRefusal(operation, routine, request);
   if (due?.unreadable) notes.unreadable = due.unreadable;
   const problem = due && refusalProblem(contract, operation, due.refusal);
   if (problem) return { status: problem.status, body: problem };
-  const denied = checkPolicies({ ...request, notes });
+  const denied = checkPolicies(request);
   if (denied) return denied;
   const given = givenReply(routine, exposedView(scope, view));
   const reader = readersOf(contract).output(operation.name);

@@ -34,6 +34,8 @@ export interface PolicyRequest {
   readonly id?: ((label: string) => string) | undefined;
   /** Gets the first violation of a policy that only reports. In a past change, that is a failure too. */
   readonly notes?: PolicyNotes | undefined;
+  /** For a request that writes nothing: collects the objects whose rule has allowed the read, so that it runs only once. */
+  readonly readable?: Set<string> | undefined;
 }
 
 /** Objects that a detail lists. */
@@ -120,7 +122,7 @@ class Judge {
 
   reads(): CheckFailure | undefined {
     for (const object of [...this.#before.keys()].filter((each) => this.#isReadChecked(each)).sort()) {
-      const failure = this.#decide(this.#readOf(object));
+      const failure = this.#request.readable?.has(object) ? undefined : this.#decide(this.#readOf(object));
       if (failure) return failure;
     }
     return undefined;
@@ -131,9 +133,9 @@ class Judge {
     if (policy?.mode === "report" || !this.#isReadChecked(object)) return false;
     this.#usesDataAfter = false;
     // A rule that asks for the outcome may still allow once the writes are known.
-    return (
-      this.#failureOf(this.#readOf(object), policy?.read as Rule | undefined) !== undefined && !this.#usesDataAfter
-    );
+    if (this.#failureOf(this.#readOf(object), policy?.read as Rule | undefined)) return !this.#usesDataAfter;
+    this.#request.readable?.add(object);
+    return false;
   }
 
   totals(): CheckFailure | undefined {
@@ -172,7 +174,7 @@ class Judge {
 
   effects(): CheckFailure | undefined {
     const { contract, record, id } = this.#request;
-    if (!contract.effects) return undefined;
+    if (!contract.effects || this.#written.size === 0) return undefined;
     return checkEffectRules(contract, this.#policies.effects, { ...record, reads: this.#allReads() }, id);
   }
 

@@ -21,7 +21,7 @@ export function viewOf(
   for (const { object, value } of record.reads) before.set(object, value);
   const reads = new Set(before.keys());
   for (const write of record.writes) before.set(write.object, write.before);
-  const after = new Map(before);
+  const after = record.writes.length > 0 ? new Map(before) : before;
   for (const write of record.writes) after.set(write.object, write.after);
   const { operation, input, principal, now, reply } = record;
   const { data, nameOf } = results ? namedData(results, (object) => before.get(object) ?? null) : NO_DATA;
