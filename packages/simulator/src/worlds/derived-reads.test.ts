@@ -29,6 +29,36 @@ test("with one member that ignores reads, the masters confirm them and nobody is
   expect(faults["fact:misbehaviour"]).toBeUndefined();
 });
 
+test("reads that arrive while a round is open travel together", options, () => {
+  const rounds = new Set<string>();
+  const counting: SeededAdversaryFactory = () => ({
+    id: "counting",
+    title: "an honest member that counts rounds",
+    bendArrival(_from, message) {
+      if (message.kind === "readRound") rounds.add(message.round.id);
+      return [message];
+    },
+  });
+  const { violations, faults } = runSeed(1, nodeHasher, {
+    alter(plan) {
+      const usual = DERIVED_READ_WORLDS["reads-ignored"]?.(plan) as typeof plan;
+      const read = { operation: "read", input: { accounts: [0, 1], stamp: "" } };
+      const readers = Array.from({ length: 8 }, (_, at) => {
+        const script = Array.from({ length: 10 }, (_, turn) => ({ ...read, key: `reader-${at}-${turn}` }));
+        return { name: `honest-reader-${at}`, operations: 10, attacks: [], script, beatMs: 200, startMs: 2_000 };
+      });
+      return {
+        ...usual,
+        clients: [usual.clients[0], ...readers],
+        behavioursOf: (server) => (server === "state-replica-1" ? [counting] : []),
+      } as typeof plan;
+    },
+  });
+  expect(violations).toEqual([]);
+  // In each of the ten beats, the first read travels alone and the other seven follow in one round.
+  expect([faults.derivedReads, rounds.size]).toEqual([80, 20]);
+});
+
 const declining: SeededAdversaryFactory = () => ({
   id: "behind",
   title: "a member that lacks every read point",

@@ -13,8 +13,12 @@ import { isReading, ROUNDS_MAX, readPointOf } from "./queue.ts";
 import { attestedResult } from "./results.ts";
 import { LATE_MS, type OpenRead, type Round } from "./state.ts";
 
-/** With this many rounds open, reads wait for one to end or for {@link PACE_MS}, so that they travel together. */
-const OPEN_USUAL = 2;
+/**
+ * A round costs six messages and two hand-overs to test threads, which is more than a small read itself. So while a round is
+ * open, further reads wait for it to end and then travel together. In case it is slow, the next round starts after this time.
+ */
+const GATHER_MS = 5;
+/** The same, with two or more rounds open. */
 const PACE_MS = 20;
 const OPEN_MAX = 8;
 /** Characters of input in one round. A character takes up to three bytes of its frame. */
@@ -39,7 +43,8 @@ export function advanceDerivedReads(regulator: LifecycleContext): void {
 function nextRoundAt({ lifecycle: { reads } }: LifecycleContext): number {
   const { queue, rounds, startedAt } = reads;
   if (queue.length === 0 || rounds.size >= OPEN_MAX) return Number.POSITIVE_INFINITY;
-  return rounds.size < OPEN_USUAL || queue.length >= ROUND_READS_MAX ? Number.NEGATIVE_INFINITY : startedAt + PACE_MS;
+  if (rounds.size === 0 || queue.length >= ROUND_READS_MAX) return Number.NEGATIVE_INFINITY;
+  return startedAt + (rounds.size === 1 ? GATHER_MS : PACE_MS);
 }
 
 /** Takes the oldest waiting read, and others of its domain. */
