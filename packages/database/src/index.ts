@@ -13,6 +13,7 @@ export type {
 } from "./generated/manager/client.ts";
 export type { ApiTokenRow } from "./manager/api-tokens.ts";
 export type { AttributionRow } from "./manager/attributions.ts";
+export type { StoredPayload } from "./manager/copies.ts";
 export type { AuditResult, AuditRowWithResult, AuditSearch } from "./manager/audit.ts";
 export { auditHash, type AuditRow } from "./manager/audit-chain.ts";
 export * from "./manager/clients.ts";

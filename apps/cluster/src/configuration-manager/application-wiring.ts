@@ -19,8 +19,6 @@ import { refusedWebhooksOf } from "./effects/refused-webhooks.ts";
 import type { Replication } from "./replication-wiring.ts";
 import { type StoredDataSubjects, storedDataOf } from "./stored-data.ts";
 
-const ERASE_MS = 10_000;
-
 export type Application = ReturnType<typeof applicationOf>;
 
 /** What sections that are constructed later know. */
@@ -49,8 +47,10 @@ export function applicationOf(base: Base, replication: Replication, alerts: Aler
   const effects = effectsOf(base, alerts, applications);
   const removed = () => repairs.removedBy();
   const { isServing, needsTwoPersons } = later;
-  const storedData = storedDataOf(base, replication, { applications, effects, removed, isServing });
-  const repairs: Repairs = repairsOf(base, applications, effects, storedData, needsTwoPersons);
+  const store = new RepairStore(database);
+  const copies = { repairs: store, mailbox: alerts.senders.mail.mailbox };
+  const storedData = storedDataOf(base, replication, { applications, effects, removed, isServing, ...copies });
+  const repairs: Repairs = repairsOf(base, applications, effects, storedData, store, needsTwoPersons);
   const conflicts = new Conflicts({ database, incidents, applications });
   return { applications, effects, storedData, repairs, conflicts };
 }
@@ -60,9 +60,10 @@ function repairsOf(
   applications: ApplicationVersions,
   effects: Effects,
   storedData: StoredDataSubjects,
+  store: RepairStore,
   needsTwoPersons: () => boolean,
 ): Repairs {
-  const { server, database, jobs, incidents, regulator, staff } = base;
+  const { server, jobs, incidents, regulator, staff } = base;
   const { history } = storedData;
   const versions = new Map<string, Version>();
   const load = (hash: string): Version => {
@@ -71,12 +72,6 @@ function repairsOf(
     versions.set(hash, version);
     return version;
   };
-  const store = new RepairStore(database);
-  server.regularly(() => {
-    const at = storedData.retention.horizon?.at;
-    // It is tried again in the next round.
-    if (at !== undefined) store.eraseBefore(at).catch(() => undefined);
-  }, ERASE_MS);
   return new Repairs({
     store,
     jobs,

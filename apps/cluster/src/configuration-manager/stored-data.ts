@@ -16,6 +16,7 @@ import type { BackupRelay } from "./cluster/backups/backup-relay.ts";
 import { Backups } from "./cluster/backups/backups.ts";
 import { JournalReports } from "./cluster/backups/journal-reports.ts";
 import { SpareData, type StoringComponent } from "./cluster/backups/spare-data.ts";
+import { Copies, type CopiesParts } from "./cluster/retention/copies/copies.ts";
 import { Holds } from "./cluster/retention/holds/holds.ts";
 import { Retention } from "./cluster/retention/retention.ts";
 import type { Effects } from "./effects/effects.ts";
@@ -33,6 +34,8 @@ interface Parts {
   readonly applications: ApplicationVersions;
   readonly effects: Effects;
   readonly isServing: () => boolean;
+  readonly repairs: CopiesParts["repairs"];
+  readonly mailbox: CopiesParts["mailbox"];
   readonly removed: Repairs["removedBy"];
 }
 
@@ -41,7 +44,7 @@ export type StoredDataSubjects = ReturnType<typeof storedDataOf>;
 export function storedDataOf(
   base: Base,
   { degrees, admission }: Replication,
-  { applications, effects, isServing, removed }: Parts,
+  { applications, effects, isServing, removed, repairs, mailbox }: Parts,
 ) {
   const { server, cluster, database, memory, incidents, jobs, traffic } = base;
   const { nodes, agents, registry, membership, regulator, state } = base;
@@ -84,7 +87,8 @@ export function storedDataOf(
     isDeploying: () => applications.actions.length > 0,
     hasTraffic,
   });
-  const holds = new Holds({ database, incidents, effects, windowMs: idempotencyWindowOf(cluster.settings) });
+  const copies = new Copies({ database, registry, state, regulator, agents, applications, repairs, mailbox });
+  const holds = new Holds({ database, incidents, effects, copies, windowMs: idempotencyWindowOf(cluster.settings) });
   const retention = new Retention(
     { server, cluster, database, registry, state, nodes, agents, holds },
     () => history.holds,
@@ -115,14 +119,16 @@ export function storedDataOf(
     repeat("the retention horizon could not be moved", REFRESH_MS, () => retention.moveHorizon());
     repeat("the holds could not be read", SWEEP_MS, () => retention.watchHolds());
     repeat("dropped segments could not be archived", SWEEP_MS, () => retention.archive());
-    repeat("values from before the horizon could not be erased", SWEEP_MS, () => retention.erase());
+    repeat("values from before the horizon could not be erased", SWEEP_MS, async () => {
+      if (retention.horizon) await copies.eraseBefore(retention.horizon);
+    });
     repeat("the growth of the disks could not be read", GROWTH_MS, () => retention.measureGrowth());
     retention.measureGrowth().catch(() => undefined);
     repeat("journal reports could not be saved", REFRESH_MS, () => reports.refresh(performance.now()));
     repeat("the data of a removed server could not be deleted", SWEEP_MS, () => spares.sweep());
     void closeIncidentsOfFormerNodes(base).catch(() => undefined);
   };
-  return { backups, retention, holds, history, timeline, checks, verifications, relay, open };
+  return { backups, retention, holds, copies, history, timeline, checks, verifications, relay, open };
 }
 
 /** A cluster that was restored onto one machine has the incidents of the original's hosts, which never come up again. */

@@ -22,7 +22,7 @@ export function answerOperations(calls: Calls, agent: AgentParts): void {
   const archiver = new SegmentArchiver(agent.server.environment);
   calls.answer(checkArchiveFolder, (folder) => archiver.check(folder));
   calls.answer(archiveSegments, (order) => archiver.order(order));
-  calls.answer(eraseLogs, (before) => eraseLogTexts(agent.server.layout.logs, before));
+  calls.answer(eraseLogs, (erasure) => eraseLogTexts(agent.server.layout.logs, erasure));
   const { data, node } = agent.server.environment;
   calls.answer(checkAddress, addressProblem);
   calls.answer(checkCertificate, (files) => certificateProblem(data, files));

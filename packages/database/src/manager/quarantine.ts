@@ -286,23 +286,6 @@ export class QuarantineRepository extends Repository {
     return row && row.payload.length > 0 ? row.payload : null;
   }
 
-  /** Removes the payloads, and the titles that quote them, of older requests that are not held. Returns how many. */
-  erasePayloads(before: Date): Promise<number> {
-    return this.client.$executeRaw`
-      UPDATE "QuarantinedRequest" SET "payload" = '', "title" = "operation"
-       WHERE "at" < to_timestamp(${before.getTime()} / 1000.0) AND octet_length("payload") > 0
-         AND NOT ("held" AND "decidedAt" IS NULL)`;
-  }
-
-  /** Removes erased payloads from dead rows, statistics and the write-ahead log. The last two need a superuser. */
-  async compact(): Promise<void> {
-    const [role] = await this.client.$queryRaw<{ isSuper: boolean }[]>`
-      SELECT current_setting('is_superuser') = 'on' AS "isSuper"`;
-    const ofServer = ["VACUUM FULL pg_statistic", "DO 'BEGIN PERFORM pg_switch_wal(); END'", "CHECKPOINT"];
-    for (const statement of ['VACUUM (FULL, ANALYZE) "QuarantinedRequest"', ...(role?.isSuper ? ofServer : [])])
-      await this.client.$executeRawUnsafe(statement);
-  }
-
   /** Moves to another state if it is in one of `from` now; exactly one of several callers succeeds. */
   async transition(
     requestId: string,

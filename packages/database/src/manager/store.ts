@@ -11,6 +11,7 @@ import { FailureRepository } from "./failures.ts";
 import { FeedRepository } from "./feed.ts";
 import { HealthFigureRepository } from "./health-figures.ts";
 import { IdempotencyKeyRepository } from "./idempotency-keys.ts";
+import { CopyRepository } from "./copies.ts";
 import { IncidentGroupRepository } from "./incident-groups.ts";
 import { IncidentRepository } from "./incidents.ts";
 import { OutboxRepository } from "./outbox.ts";
@@ -44,6 +45,7 @@ export function openManagerStore(url: string) {
     feed: new FeedRepository(client),
     healthFigures: new HealthFigureRepository(client),
     idempotencyKeys: new IdempotencyKeyRepository(client),
+    copies: new CopyRepository(client),
     incidentGroups: new IncidentGroupRepository(client),
     incidents: new IncidentRepository(client),
     outbox: new OutboxRepository(client),

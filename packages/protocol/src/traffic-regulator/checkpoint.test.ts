@@ -80,6 +80,7 @@ const EXAMPLES: {
   holdEnding: (number) => ({ kind: "holdEnding", requestId: idOf(number) }),
   holdEnded: (number) => ({ kind: "holdEnded", requestId: idOf(number) }),
   erased: () => ({ kind: "erased", before: Number.MAX_SAFE_INTEGER }),
+  requestsErased: (number) => ({ kind: "requestsErased", requestIds: [idOf(number)], principals: [] }),
   withdrawn: (number) => ({ kind: "withdrawn", requestId: idOf(number) }),
   cleared: (number) => ({ kind: "cleared", requestId: idOf(number) }),
   unqualified: (number) => ({
@@ -246,6 +247,7 @@ describe("a regulator started from a checkpoint", () => {
         factsAcknowledged: 4,
         reviewed: 7,
         cleared: 7,
+        requestsErased: 7,
         admitted: 3,
         holdEnding: 8,
         holdEnded: 8,

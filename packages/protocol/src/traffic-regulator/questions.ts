@@ -2,6 +2,7 @@
 import type { RegulatorAnswer, RegulatorQuestion, RegulatorQuestionMessage, ServerName } from "@redoubt/shared";
 import { readInputs } from "./admission/index.ts";
 import { sendTo } from "./context.ts";
+import { onEraseRequests } from "./learning/index.ts";
 import { pauseStatusOf } from "./lifecycle/index.ts";
 import { effectsOf, planReview } from "./review-plan.ts";
 import type { RegulatorState } from "./state.ts";
@@ -26,6 +27,9 @@ function answerTo(regulator: RegulatorState, question: RegulatorQuestion): Regul
       return { ruleCounts: regulator.admission.rules.report(() => regulator.dependencies.makeKey()) };
     case "inputs":
       return { inputs: { ...readInputs(regulator, question.log, question.after), epoch: regulator.epoch } };
+    case "erase":
+      onEraseRequests(regulator, question.requests);
+      return {};
     case "pause":
       return { pause: pauseStatusOf(regulator) };
   }

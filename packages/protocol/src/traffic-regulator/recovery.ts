@@ -16,7 +16,7 @@ import {
   restoreVersions,
 } from "./attribution/index.ts";
 import { rememberCommand, restoreConfiguration } from "./commands.ts";
-import { applyLearningChange, eraseBefore, noteVerified } from "./learning/index.ts";
+import { applyLearningChange, eraseBefore, eraseRequests, noteVerified } from "./learning/index.ts";
 import { assign, findAccess, forgetAmbiguous } from "./leases/index.ts";
 import { enter, makePending } from "./lifecycle/index.ts";
 import { note, type PendingRequest, RERUN_KEY_PREFIX } from "./logs/index.ts";
@@ -89,14 +89,12 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
     case "unblocked":
       quarantine.unblock(record);
       return;
-    case "signature": {
-      const { signature, operation, inputDigest, requestId } = record;
-      quarantine.learn({ kind: "exact-digest", signature, operation, inputDigest, requestId });
+    case "signature":
+      quarantine.learn({ ...record, kind: "exact-digest" });
       return;
-    }
     case "erased":
-      eraseBefore(regulator, record.before);
-      if (record.seeds) regulator.logs.seeds = record.seeds;
+    case "requestsErased":
+      takeErasure(regulator, record);
       return;
     case "signatureRevoked":
       quarantine.revoke(record.signature);
@@ -135,6 +133,17 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
       regulator.lifecycle.ancestors.restore(record.heads);
       forgetAmbiguous(regulator);
       return;
+  }
+}
+
+function takeErasure(
+  regulator: RegulatorState,
+  record: Extract<RegulatorRecord, { kind: "erased" | "requestsErased" }>,
+): void {
+  if (record.kind === "requestsErased") eraseRequests(regulator, record);
+  else {
+    eraseBefore(regulator, record.before);
+    if (record.seeds) regulator.logs.seeds = record.seeds;
   }
 }
 

@@ -6,6 +6,7 @@ import type {
   Diagnosis,
   Digest,
   Epoch,
+  ErasedRequests,
   LearnedSignature,
   LearningReport,
   NumberedFact,
@@ -289,6 +290,7 @@ export type RegulatorRecord =
     }
   /** The retention horizon has moved: inputs and replies from before this time are dropped. */
   | { readonly kind: "erased"; readonly before: number; readonly seeds?: SeedGeneration }
+  | ({ readonly kind: "requestsErased" } & ErasedRequests)
   | { readonly kind: "signatureRevoked"; readonly signature: string }
   /** The application was at fault, so this quarantined request no longer counts against its sender. */
   | { readonly kind: "cleared"; readonly requestId: RequestId }

@@ -1,4 +1,5 @@
-/** The manager's queries about the regulator's state, apart from reading a log's entries. They change nothing. */
+/** The manager's queries about the regulator's state, apart from reading a log's entries. Only `erase` changes anything. */
+import type { RequestId } from "../ids.ts";
 import type { ReviewDecision, ReviewEffects } from "./review.ts";
 import type { InputPage, RuleCounts } from "./rules.ts";
 
@@ -9,6 +10,12 @@ export type PauseStatus = {
   readonly drainedAt: number | null;
 };
 
+export interface ErasedRequests {
+  readonly requestIds: readonly RequestId[];
+  /** All requests of these senders. */
+  readonly principals: readonly string[];
+}
+
 export type RegulatorQuestion =
   /** What this decision would do. */
   | { readonly about: "effects"; readonly decision: ReviewDecision }
@@ -16,6 +23,8 @@ export type RegulatorQuestion =
   | { readonly about: "ruleCounts" }
   /** A page of a log's inputs, after this cursor; empty for the first page. */
   | { readonly about: "inputs"; readonly log: "L1" | "L2"; readonly after: string }
+  /** Answered once the regulator has dropped what it keeps of these requests besides their replies. */
+  | { readonly about: "erase"; readonly requests: ErasedRequests }
   /** The pause for a repair. */
   | { readonly about: "pause" };
 

@@ -1,24 +1,42 @@
-/** Blanks what the application wrote to the logs before the retention horizon. The lines themselves stay. */
+/** Blanks what the application wrote to the logs, for retention or an erasure. The lines themselves stay. */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { defineOperation } from "../../runtime/calls/operation.ts";
 
-/** Takes a time in milliseconds since 1970. */
-export const eraseLogs = defineOperation("retention.eraseLogs", z.number(), z.null(), { isRepeatable: true });
+export const LOG_REQUESTS_MAX = 5_000;
+
+const erasureSchema = z.object({
+  /** Milliseconds since 1970. */
+  before: z.number().optional(),
+  requestIds: z.array(z.string()).max(LOG_REQUESTS_MAX).optional(),
+  /** Of the mails that a development cluster prints, in lower case. */
+  recipients: z.array(z.string()).max(LOG_REQUESTS_MAX).optional(),
+});
+export type LogErasure = z.infer<typeof erasureSchema>;
+
+export const eraseLogs = defineOperation("retention.eraseLogs", erasureSchema, z.null(), { isRepeatable: true });
 
 const LOG_FILE = /^(execution-server|configuration-manager)-\d+\.log(\.1)?$/;
 const TEXT_FIELD = '"text":"';
 /** Twice what rotation allows. A compromised server may have written any amount. */
 const READ_BYTES_MAX = 32 * 1024 * 1024;
 
-export async function eraseLogTexts(folder: string, before: number): Promise<null> {
-  for (const name of await readdir(folder)) if (LOG_FILE.test(name)) await eraseIn(join(folder, name), before);
+export async function eraseLogTexts(folder: string, erasure: LogErasure): Promise<null> {
+  const { before = 0 } = erasure;
+  const [requestIds, recipients] = [new Set(erasure.requestIds), new Set(erasure.recipients)];
+  const isErased = (line: string): boolean =>
+    Date.parse(/"time":"([^"]{1,40})"/.exec(line)?.[1] ?? "") < before ||
+    requestIds.has(/"requestId":"(\w{64})"/.exec(line)?.[1] ?? "") ||
+    recipients.has(
+      /"text":"To: ([^\\"]{1,254})/.exec(Buffer.from(line, "latin1").toString())?.[1]?.toLowerCase() ?? "",
+    );
+  for (const name of await readdir(folder)) if (LOG_FILE.test(name)) await eraseIn(join(folder, name), isErased);
   return null;
 }
 
 /** Writes in place and keeps every length, because the server goes on appending. */
-async function eraseIn(path: string, before: number): Promise<void> {
+async function eraseIn(path: string, isErased: (line: string) => boolean): Promise<void> {
   const file = await open(path, "r+");
   try {
     const bytes = Buffer.alloc(Math.min((await file.stat()).size, READ_BYTES_MAX));
@@ -26,8 +44,7 @@ async function eraseIn(path: string, before: number): Promise<void> {
     let offset = 0;
     for (const line of bytes.toString("latin1").split("\n")) {
       const start = line.indexOf(TEXT_FIELD) + TEXT_FIELD.length;
-      const isOld = start >= TEXT_FIELD.length && Date.parse(/"time":"([^"]{1,40})"/.exec(line)?.[1] ?? "") < before;
-      const length = isOld ? endOfString(line, start) - start : 0;
+      const length = start >= TEXT_FIELD.length && isErased(line) ? endOfString(line, start) - start : 0;
       if (length > 0) await file.write(`"${" ".repeat(length)}`, offset + start, "latin1");
       offset += line.length + 1;
     }

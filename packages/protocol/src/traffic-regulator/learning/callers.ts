@@ -2,7 +2,7 @@
  * A few verified inputs of each caller. The sample has a fixed share per caller, so no amount of traffic from one caller
  * displaces the others.
  */
-import { isEndUser } from "@redoubt/shared";
+import { isEndUser, type RequestId } from "@redoubt/shared";
 import type { AdmittedRecord } from "../types.ts";
 import type { VerifiedExample } from "./learner/index.ts";
 
@@ -15,8 +15,16 @@ const INPUT_LENGTH_MAX = 1_024;
 /** A caller that has been silent for this long gives its place to another. */
 const SILENCE_MS = 7 * 86_400_000;
 
+interface Example {
+  /** Absent in a checkpoint of data format 19 or earlier. */
+  readonly requestId?: RequestId;
+  readonly inputText: string;
+  readonly isRefusal: boolean;
+  readonly at: number;
+}
+
 interface Share {
-  readonly examples: { readonly inputText: string; readonly isRefusal: boolean; readonly at: number }[];
+  readonly examples: Example[];
   seen: number;
   seenAt: number;
 }
@@ -26,7 +34,7 @@ export class VerifiedSample {
   readonly #clients = new Map<string, Map<string, Share>>();
   readonly #endUsers = new Map<string, Map<string, Share>>();
 
-  add({ operation, clientId, inputText, admittedAt }: AdmittedRecord, isRefusal: boolean): void {
+  add({ requestId, operation, clientId, inputText, admittedAt }: AdmittedRecord, isRefusal: boolean): void {
     if (inputText.length > INPUT_LENGTH_MAX) return;
     const isUser = isEndUser(clientId);
     const table = isUser ? this.#endUsers : this.#clients;
@@ -39,13 +47,14 @@ export class VerifiedSample {
     }
     share.seenAt = admittedAt;
     if (share.seen++ >= EXAMPLES_PER_CALLER && share.seen % REPLACE_EVERY !== 0) return;
-    if (share.examples.push({ inputText, isRefusal, at: admittedAt }) > EXAMPLES_PER_CALLER) share.examples.shift();
+    if (share.examples.push({ requestId, inputText, isRefusal, at: admittedAt }) > EXAMPLES_PER_CALLER)
+      share.examples.shift();
   }
 
-  eraseBefore(before: number): void {
-    for (const shares of [...this.#clients.values(), ...this.#endUsers.values()])
+  erase(isErased: (example: Example & Pick<AdmittedRecord, "operation" | "clientId">) => boolean): void {
+    for (const [operation, shares] of [...this.#clients, ...this.#endUsers])
       for (const [principal, share] of shares) {
-        const examples = share.examples.filter(({ at }) => at >= before);
+        const examples = share.examples.filter((example) => !isErased({ ...example, operation, clientId: principal }));
         if (examples.length === 0) shares.delete(principal);
         else if (examples.length < share.examples.length)
           shares.set(principal, { ...share, examples, seen: examples.length });

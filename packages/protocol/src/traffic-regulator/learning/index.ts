@@ -35,4 +35,4 @@ export { onSignatureQuestion } from "./questions.ts";
 export { type LearnedMatch, screenLearned } from "./screening.ts";
 export { createLearningState, type LearningState } from "./state.ts";
 export { withdrawLessons } from "./withdrawal.ts";
-export { eraseBefore } from "./erasure.ts";
+export { eraseBefore, eraseRequests, onEraseRequests } from "./erasure.ts";

@@ -91,6 +91,23 @@ function attacked(): Scene {
   return scene;
 }
 
+test("an erasure leaves nothing of a sender's inputs or of what was learned from them, also after a restart", () => {
+  const scene = new Scene({}, (client) => ({ note: `note of ${client}` }));
+  scene.send("dave", 5);
+  scene.attack();
+  scene.stage.message(MANAGER, { kind: "factsAcknowledged", through: scene.stage.facts.length });
+  const notes = () => {
+    const saved = Buffer.concat(scene.stage.checkpoint().parts);
+    return ["dave", "alice"].filter((client) => saved.includes(`note of ${client}`));
+  };
+  expect(notes()).toEqual(["dave", "alice"]);
+  const requests = { requestIds: scene.signatures.map(({ requestId }) => requestId), principals: ["dave"] };
+  scene.stage.message(MANAGER, { kind: "regulatorQuestion", query: "q", question: { about: "erase", requests } });
+  expect([notes(), scene.signatures, scene.stage.core.erasures]).toEqual([["alice"], [], 1]);
+  scene.stage.restart();
+  expect([notes(), scene.signatures]).toEqual([["alice"], []]);
+});
+
 describe("a learned signature", () => {
   test("rejects a variant without executing it or blocking its sender", () => {
     const scene = attacked();

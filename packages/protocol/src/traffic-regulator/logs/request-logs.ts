@@ -135,9 +135,16 @@ export class RequestLogs {
   eraseBefore(before: number): void {
     this.erasures++;
     this.forgetBefore(before, Number.POSITIVE_INFINITY);
-    this.inputs.eraseBefore(before);
+    this.inputs.erase(({ at }) => at < before);
     for (const entry of this.#malformed.values()) if (entry.at < before) this.#evictMalformed(entry);
     while ((this.#unqualified[0]?.at ?? before) < before) this.#unqualified.shift();
+  }
+
+  /** Held requests stay. */
+  eraseRejected(isErased: (entry: MalformedEntry | InvalidRequestRecord) => boolean): void {
+    this.erasures++;
+    for (const entry of this.#malformed.values()) if (isErased(entry)) this.#evictMalformed(entry);
+    this.#unqualified.splice(0, INVALID_MAX, ...this.#unqualified.filter((entry) => !isErased(entry)));
   }
 
   /** L3 → L1, or straight into L1. */

@@ -118,6 +118,10 @@ export class Traces {
     trimOldest(traces, max);
   }
 
+  forget(requestId: RequestId): void {
+    for (const traces of [this.#quiet, this.#remarkable]) traces.delete(requestId);
+  }
+
   of(requestId: RequestId): RequestTrace | undefined {
     return this.#remarkable.get(requestId) ?? this.#quiet.get(requestId);
   }

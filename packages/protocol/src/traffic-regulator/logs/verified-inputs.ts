@@ -41,11 +41,12 @@ export class VerifiedInputs {
     this.#ring[this.#end++ % BACKTEST_REQUESTS_MAX] = input;
   }
 
-  /** Inputs are in the order of their replies, so a few newer ones may go with an old one. */
-  eraseBefore(before: number): void {
-    let end = this.#end;
-    while (end > this.#first && this.#at(end - 1).at >= before) end--;
-    while (this.#first < end) this.#dropOldest();
+  /** The others close up toward the end, so a backtest that is reading them may see some twice. */
+  erase(isErased: (input: LoggedInput) => boolean): void {
+    const kept = [...this.from(0)].filter((input) => !isErased(input));
+    while (this.#first < this.#end) this.#dropOldest();
+    this.#first = this.#end -= kept.length;
+    this.restore(kept);
   }
 
   #dropOldest(): void {

@@ -59,7 +59,7 @@ async function coveredFrom({ store, history }: Sources, start: HistoryCursor, un
       );
     if (!document || record.isErased)
       throw refused(
-        `The selection reaches back before repair ${record.id}, whose plan was lost in a restore or erased by retention. Select later requests, or undo that repair first.`,
+        `The selection reaches back before repair ${record.id}, whose plan was lost in a restore or has been erased. Select later requests, or undo that repair first.`,
       );
     repairs.push({ record, writtenAt, document });
     if (!isRetained) dropped ??= repairs.at(-1);

@@ -117,28 +117,44 @@ export class RepairStore {
   /** Once retention has dropped the history up to this time, the plans from before it must not keep its values either. */
   async eraseBefore(time: number): Promise<void> {
     for (const record of this.#records) {
-      const { id, state, plannedAt, finishedAt, writtenAt, isErased } = record;
+      const { id, plannedAt, finishedAt, writtenAt, isErased } = record;
       if (isErased) continue;
       if (Date.parse(finishedAt ?? plannedAt) >= time) {
         if (writtenAt !== null && finishedAt !== null && time > this.#erasedBefore) await this.#eraseTrail(id, time);
-      } else if (state === "planned" || state === "awaiting-approval")
-        await this.update(record, {
-          state: "cancelled",
-          notice: "Retention has dropped the history that it was planned on.",
-        });
-      else if (writtenAt !== null && finishedAt !== null) {
-        // A restore may have lost it.
-        const document = await this.document(id);
-        if (document)
-          await this.setDocument(id, {
-            ...document,
-            plan: { ...document.plan, overlay: [], effects: [], trail: [] },
-            parts: [],
-          });
-        await this.update(record, { isErased: true });
-      }
+      } else await this.#erasePlan(record, "Retention has dropped the history that it was planned on.");
     }
     this.#erasedBefore = time;
+  }
+
+  /** The repairs whose plans have values of one of these objects, requests or senders. */
+  async mentioning(names: ReadonlySet<string>): Promise<number[]> {
+    const ids: number[] = [];
+    for (const { id } of this.#records.filter((record) => !record.isErased && !isDiscarded(record))) {
+      const { plan, parts } = (await this.document(id)) ?? {};
+      // Parts and effects have names inside JSON strings too.
+      const words = JSON.stringify([plan, parts]).match(/[^"\\]+/g) ?? [];
+      if (words.some((word) => names.has(word))) ids.push(id);
+    }
+    return ids;
+  }
+
+  /** A repair that is running may have read the values and not stored them yet, so an erasure waits for it. */
+  async erasePlans(ids: readonly number[]): Promise<void> {
+    const running = this.#records.find(({ state }) => ["planning", "applying", "rolling-back"].includes(state));
+    if (running) throw new AdministrationError("unavailable", `Repair ${running.id} is running.`);
+    for (const id of ids) await this.#erasePlan(this.get(id), "Values that it was planned on have been erased.");
+  }
+
+  async #erasePlan(record: RepairRecord, notice: string): Promise<void> {
+    const { id, state, finishedAt, writtenAt } = record;
+    if (state === "planned" || state === "awaiting-approval") await this.update(record, { state: "cancelled", notice });
+    else if (writtenAt !== null && finishedAt !== null) {
+      // A restore may have lost it.
+      const document = await this.document(id);
+      const emptied = { overlay: [], effects: [], trail: [] };
+      if (document) await this.setDocument(id, { ...document, plan: { ...document.plan, ...emptied }, parts: [] });
+      await this.update(record, { isErased: true });
+    }
   }
 
   async #eraseTrail(id: number, time: number): Promise<void> {

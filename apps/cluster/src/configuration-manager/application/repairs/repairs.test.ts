@@ -166,6 +166,15 @@ describe("a plan", () => {
     expect(await run.repairs.show(2, 10)).toMatchObject({ state: "cancelled", objects: [] });
   });
 
+  test("keeps no values of an erased object", async () => {
+    const { run, attack } = await attacked();
+    await run.apply(await run.plan([attack]));
+    const [{ object } = { object: "" }] = (await run.repairs.show(1, 10)).objects;
+    expect(await run.store?.mentioning(new Set([`${object}0`]))).toEqual([]);
+    await run.store?.erasePlans(await run.store.mentioning(new Set([object])));
+    expect(await run.repairs.show(1, 10)).toMatchObject({ state: "applied", objects: [] });
+  });
+
   test("is refused once another repair has been written", async () => {
     const { run, attack } = await attacked();
     const stale = await run.plan([attack]);

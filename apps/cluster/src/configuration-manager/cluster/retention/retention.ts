@@ -3,7 +3,6 @@ import { erasureBoundOf, type HistorySize } from "@redoubt/protocol";
 import type { Horizon } from "@redoubt/shared";
 import { messageOf } from "../../../archive/file-errors.ts";
 import { archiveSegments, checkArchiveFolder } from "../../../node-agent/requests/archive-segments.ts";
-import { eraseLogs } from "../../../node-agent/requests/erase-logs.ts";
 import { serialQueue } from "../../../runtime/async/promises.ts";
 import { idempotencyWindowOf } from "../../../runtime/configuration/idempotency-window.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
@@ -40,11 +39,6 @@ export class Retention {
   /** The hold that needs the oldest history, while there is an age limit. */
   #oldestHold: HoldOfHistory | undefined;
   #samples: DiskSamples = new Map();
-  /** The horizon's slot up to which each node has erased its logs. */
-  readonly #erasedLogs = new Map<string, number>();
-  #erasedPayloads = 0;
-  /** An earlier manager may have stopped before it compacted. */
-  #needsCompacting = true;
   readonly #serially = serialQueue();
 
   constructor(parts: RetentionParts, jobs: () => readonly HistoryHold[]) {
@@ -121,29 +115,6 @@ export class Retention {
       });
     const problems = new Map(await Promise.all(asked));
     if (policy === this.#policy) this.#archiveProblems = problems;
-  }
-
-  /** Erases the quarantine's payloads and the application's output from before the horizon. */
-  async erase(): Promise<void> {
-    const { agents, database, registry } = this.#parts;
-    const { horizon } = this;
-    if (!horizon) return;
-    const due = registry.nodes.filter(
-      ({ name, state }) => state === "up" && this.#erasedLogs.get(name) !== horizon.slot,
-    );
-    const asked = due.map(async ({ name }) => {
-      await agents.ask(name, eraseLogs, horizon.at, { timeoutMs: AGENT_TIMEOUT_MS });
-      this.#erasedLogs.set(name, horizon.slot);
-    });
-    const failed = (await Promise.allSettled(asked)).find((each) => each.status === "rejected");
-    const quarantine = database.store?.quarantine;
-    if (quarantine && this.#erasedPayloads !== horizon.slot) {
-      if ((await quarantine.erasePayloads(new Date(horizon.at))) > 0) this.#needsCompacting = true;
-      if (this.#needsCompacting) await quarantine.compact();
-      this.#needsCompacting = false;
-      this.#erasedPayloads = horizon.slot;
-    }
-    if (failed) throw failed.reason;
   }
 
   /** Looks for holds before they take effect, so that they can be reported in time. */

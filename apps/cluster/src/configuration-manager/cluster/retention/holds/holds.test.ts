@@ -15,6 +15,7 @@ beforeEach(() => {
 
 const deleted = (object: string, deletedAt = Date.now(), deletedBy = "web"): WaitingErasure => ({
   object,
+  through: 1,
   deletedAt,
   deletedBy,
   dueAt: deletedAt + 30 * DAY_MS,
@@ -38,6 +39,7 @@ function cluster() {
       windowMs: DAY_MS,
       database: { answering: (work) => work(store) },
       incidents: { report: async ({ key }) => void open.add(key), close: async (key) => void open.delete(key) },
+      copies: { holdsOn: async () => [] },
       effects: { keysNeeded: async () => [] },
     });
   const holds = start();
@@ -52,8 +54,7 @@ function cluster() {
       groups.push({ openedAt: new Date(), state: { headline: full, findings: [{ headline: full }], subjects } });
     },
     async held(...erasables: Erasable[]) {
-      const current = await start().current();
-      return erasables.filter((each) => current.on(each)).map(({ object }) => object);
+      return [...(await start().on(erasables)).keys()];
     },
     historyFrom: async () => (await holds.ofHistory())[0]?.historyFrom,
     /** Deletes so many objects, a second apart. */
@@ -148,7 +149,7 @@ describe("an administrator's hold", () => {
   test("that cannot be read stops erasure", async () => {
     const { holds, settings } = cluster();
     settings.set("holds", { placed: "damaged" });
-    await expect(holds.current()).rejects.toThrow();
+    await expect(holds.on([deleted("user/ada")])).rejects.toThrow();
   });
 });
 

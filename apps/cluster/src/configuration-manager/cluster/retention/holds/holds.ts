@@ -30,12 +30,7 @@ export interface HoldsParts {
   readonly database: { answering<Result>(work: (store: Store) => Promise<Result>): Promise<Result> };
   readonly incidents: Pick<Incidents, "report" | "close">;
   readonly effects: Pick<Effects, "keysNeeded">;
-}
-
-export interface CurrentHolds {
-  readonly all: readonly Hold[];
-  /** The first hold that keeps this object. */
-  on(erasable: Erasable): Hold | undefined;
+  readonly copies: { holdsOn(erasables: readonly Erasable[]): Promise<ActiveHold[]> };
 }
 
 export const isDeadlineNear = (dueAt: number, periodMs: number): boolean =>
@@ -72,18 +67,21 @@ export class Holds {
     return this.#findings;
   }
 
-  /** What erasure must respect. Rejects if the database does not answer, and then nothing may be erased. */
-  async current(): Promise<CurrentHolds> {
-    const active = await this.#active();
-    return {
-      all: active.map(({ hold }) => hold),
-      on: (erasable) => [...active, UNDELIVERED].find(({ covers }) => covers(erasable))?.hold,
-    };
+  /** The first hold on each of these, by object. Rejects if the holds cannot be read, and then nothing may be erased. */
+  async on(erasables: readonly Erasable[]): Promise<Map<string, Hold>> {
+    const held = new Map<string, Hold>();
+    if (erasables.length === 0) return held;
+    const active = [...(await this.#active()), UNDELIVERED, ...(await this.#parts.copies.holdsOn(erasables))];
+    for (const erasable of erasables) {
+      const hold = active.find(({ covers }) => covers(erasable))?.hold;
+      if (hold) held.set(erasable.object, hold);
+    }
+    return held;
   }
 
-  /** What retention must respect, oldest first. Rejects like {@link current}. */
+  /** What retention must respect, oldest first. Rejects like {@link on}. */
   async ofHistory(): Promise<(Hold & { historyFrom: number })[]> {
-    const holds = [...(await this.current()).all, ...(await this.#ofScheduled())];
+    const holds = [...(await this.#active()).map(({ hold }) => hold), ...(await this.#ofScheduled())];
     return holds
       .flatMap(({ historyFrom, ...hold }) => (historyFrom === null ? [] : { ...hold, historyFrom }))
       .sort((one, other) => one.historyFrom - other.historyFrom);
@@ -102,7 +100,7 @@ export class Holds {
   }
 
   /** To be called with new deletions before they can become due. Those that it has seen are not counted again. */
-  async count(deletions: readonly Erasable[]): Promise<void> {
+  async count(deletions: readonly Pick<Erasable, "object" | "deletedAt">[]): Promise<void> {
     // One deletion of the application also deletes some of Redoubt's own objects.
     const times = deletions.flatMap(({ object, deletedAt }) => (isReserved(object) ? [] : (deletedAt ?? [])));
     await this.#change("manager", (stored) => {
@@ -119,7 +117,7 @@ export class Holds {
     const near = waiting.filter(({ dueAt, deletedAt }) =>
       isDeadlineNear(dueAt, deletedAt === null ? Number.POSITIVE_INFINITY : dueAt - deletedAt),
     );
-    this.#findings = near.length === 0 ? [] : delaysOf(near, await this.current());
+    this.#findings = delaysOf(near, await this.on(near));
   }
 
   async place({ objects, users, reason, historyFrom }: NewHold, { name: by }: Pick<Actor, "name">): Promise<Hold> {
@@ -195,10 +193,10 @@ const activeOf = ({ placed, burst }: StoredHolds): ActiveHold[] => [
 ];
 
 /** One finding for each hold. */
-function delaysOf(near: readonly WaitingErasure[], holds: CurrentHolds): Finding[] {
+function delaysOf(near: readonly WaitingErasure[], holds: ReadonlyMap<string, Hold>): Finding[] {
   const firstDue = new Map<Hold, number>();
   for (const waiting of near) {
-    const hold = holds.on(waiting);
+    const hold = holds.get(waiting.object);
     if (hold) firstDue.set(hold, Math.min(waiting.dueAt, firstDue.get(hold) ?? waiting.dueAt));
   }
   return [...firstDue].map(([{ id, reason, since, text }, dueAt]) => ({

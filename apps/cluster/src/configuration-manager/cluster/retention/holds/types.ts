@@ -24,6 +24,8 @@ export interface ListedHold extends Hold {
 /** An object that is to be erased. */
 export interface Erasable {
   readonly object: string;
+  /** The last version that goes. */
+  readonly through: number;
   /** Null if it has not been deleted. */
   readonly deletedAt: number | null;
   /** The principal of the deleting request. */
