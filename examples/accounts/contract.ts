@@ -31,6 +31,7 @@ export default defineContract({
       key: "{id}",
       schema: z.strictObject({ id: z.string(), email, isVerified: z.boolean() }),
       unique: [["email"]],
+      sensitive: ["email"],
     },
   },
   operations: {

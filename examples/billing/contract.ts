@@ -64,7 +64,7 @@ export default defineContract({
   },
   guards: { staff: { access: [caller], refusal: "not-staff" } },
   objects: {
-    user: { key: "{id}", schema: user, unique: [["email"]] },
+    user: { key: "{id}", schema: user, unique: [["email"]], sensitive: ["email"] },
     tenant: { key: "{id}", schema: tenant, linked: true },
     member: {
       key: "{tenant}/{user}",

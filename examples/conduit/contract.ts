@@ -100,7 +100,7 @@ export default defineContract({
   guards: { author: { access: [post], refusal: "not-author" } },
   effects: { purge: { kind: "operation", operation: "purge" } },
   objects: {
-    user: { key: "{id}", schema: user, unique: [["email"], ["username"]], immutable: ["id"] },
+    user: { key: "{id}", schema: user, unique: [["email"], ["username"]], sensitive: ["email"], immutable: ["id"] },
     article: {
       key: "{id}",
       schema: article,

@@ -16,7 +16,7 @@ export default defineContract({
   derived: true,
   users: {},
   objects: {
-    user: { key: "{id}", schema: z.strictObject({ id, email }), unique: [["email"]] },
+    user: { key: "{id}", schema: z.strictObject({ id, email }), unique: [["email"]], sensitive: ["email"] },
     wallet: { key: "{name}", schema: wallet, indexes: { byOwner: { by: ["owner"] } } },
   },
   refusals: {
