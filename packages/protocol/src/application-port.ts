@@ -120,6 +120,12 @@ export interface DataPort {
   readonly localIndexes?: readonly string[];
   /** The definition may be of any version. */
   openIndex?(definition: string): LocalIndexPort;
+  /** If the request's writes create an object with `$new` in its key: that ID, and the unique values that contain it. */
+  newNames?(
+    ticket: TicketFacts & Pick<TicketBody, "operation">,
+    inputText: string,
+    writes: readonly ObjectWrite[],
+  ): { readonly id: string; readonly holders: readonly string[] } | undefined;
   /** Runs a part of a repair, whose input {@link ApplicationPort.evaluateAccess} has accepted. Index writes are left out. */
   repair(
     inputText: string,

@@ -4,6 +4,7 @@
  * Losing it loses no data.
  */
 import type { Digest, Epoch, StoredVersion } from "@redoubt/shared";
+import { NewIds } from "./new-ids.ts";
 
 const BYTES_DEFAULT = 96 * 1024 * 1024;
 /** The heap of a map entry, and of a version without its value: three checksums and two records. */
@@ -23,6 +24,7 @@ export class DomainCache {
   lastSerial = 0;
   /** Newest version of each object known; null: it does not exist. */
   readonly #objects = new Map<string, StoredVersion | null>();
+  readonly newIds = new NewIds();
   readonly #bytesMax: number;
   #bytes = 0;
   /** What the last eviction had to leave. */
@@ -38,9 +40,10 @@ export class DomainCache {
     this.doubt();
   }
 
-  /** Undefined if it has not been fetched. */
+  /** Undefined if it has to be fetched. */
   get(object: string): StoredVersion | null | undefined {
-    return this.#objects.get(object);
+    const version = this.#objects.get(object);
+    return version === undefined && this.newIds.provesAbsent(object) ? null : version;
   }
 
   put(object: string, version: StoredVersion | null): void {
@@ -51,6 +54,7 @@ export class DomainCache {
   /** Forgets objects and tip after members refused a batch. The serial is kept, because it was consumed. */
   doubt(): void {
     this.#objects.clear();
+    this.newIds.clear();
     this.#bytes = 0;
     this.#bytesLeft = 0;
     this.tip = undefined;
@@ -66,6 +70,7 @@ export class DomainCache {
       if (kept.has(object)) continue;
       this.#bytes -= weightOf(object, version);
       this.#objects.delete(object);
+      if (version) this.newIds.noteEvicted(object);
     }
     this.#bytesLeft = this.#bytes;
   }

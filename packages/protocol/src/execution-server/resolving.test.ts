@@ -1,7 +1,7 @@
 import { ok } from "@redoubt/shared";
 import { expect, it } from "vitest";
 import type { ApplicationPort } from "../application-port.ts";
-import { MEMBERS, order, toyApplication } from "../testing/toy.test-support.ts";
+import { digestOf, MEMBERS, order, toyApplication } from "../testing/toy.test-support.ts";
 import { Server } from "./server.test-support.ts";
 
 /** A request reads `row/{to}` and `seen/{amount}`, creates `new/{amount}`, and writes a count for the row. */
@@ -105,4 +105,56 @@ it.each([
   });
   server.wait(15);
   expect([server.changes().length, server.failures().length]).toEqual([changes, failures]);
+});
+
+/** A request with the amount 0 creates `post/id{to}` and its slug. Any other creates `like/{amount}/id{to}`. */
+const posts: ApplicationPort = {
+  ...linked,
+  data: {
+    resolve(_ticket, input, read, readNew) {
+      const { to, amount } = JSON.parse(input) as { to: number; amount: number };
+      const object = amount === 0 ? `post/id${to}` : `like/${amount}/id${to}`;
+      if (amount === 0 && read(object) === undefined) readNew?.(object);
+      return { kind: "resolved", access: [{ object, mode: "write" }] };
+    },
+    newNames(_ticket, _input, [write]) {
+      const [type, id = ""] = write?.object.split("/") ?? [];
+      return type === "post" ? { id, holders: [`slug/of-${id}`] } : undefined;
+    },
+    repair: () => expect.unreachable(),
+    deriveIndexWrites: ([write]) => ({
+      kind: "derived",
+      reads: write?.object.startsWith("post/") ? [write.object.replace("post/", "slug/of-")] : [],
+      writes: [],
+    }),
+  },
+};
+
+/** Runs a request whose batch is then acknowledged, and returns what it fetched. */
+function complete(server: Server, post: number, user: number, options = {}): string[] {
+  server.effects = [];
+  server.dispatch(order({ to: post, amount: user }, { operation: "deposit", ...options }));
+  const objects = fetched(server);
+  server.answerFetches();
+  server.finish(server.last(), { [user === 0 ? `post/id${post}` : `like/${user}/id${post}`]: 1 });
+  objects.push(...fetched(server));
+  server.answerFetches();
+  const digests = server.batches().map(digestOf);
+  expect(digests).toHaveLength(1);
+  for (const member of MEMBERS) server.receive(member, { kind: "acknowledged", digests });
+  return objects;
+}
+
+it("fetches neither the slug of a new post nor its likes, unless an earlier attempt may have shown its ID", () => {
+  const server = new Server(posts);
+  expect([complete(server, 1, 0), complete(server, 1, 7)]).toEqual([[], []]);
+  expect(complete(server, 2, 0, { attempt: 2 })).toEqual(["post/id2", "slug/of-id2"]);
+  expect(complete(server, 2, 7)).toEqual(["like/7/id2"]);
+});
+
+it("fetches a like of a new post once it was evicted, and all of them in a later epoch", () => {
+  const server = new Server(posts, { cacheBytes: 2_000 });
+  for (let user = 0; user < 20; user++) expect(complete(server, 1, user)).toEqual([]);
+  expect(complete(server, 1, 1, { key: "again" })).toEqual(["like/1/id1"]);
+  expect(complete(server, 1, 20, { epoch: 99 })).toEqual(["like/20/id1"]);
 });

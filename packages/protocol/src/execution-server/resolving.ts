@@ -41,6 +41,20 @@ function readerOfNew({ cache }: Engine, { ticket: { body }, shadow }: Execution)
   };
 }
 
+/**
+ * Call before the index writes of a run that is valid. A unique value that is made from the request's new ID is as new as the
+ * ID, and is not fetched either. Returns that ID.
+ */
+export function assumeNewValues(engine: Engine, execution: Execution, { writes }: Effects): string | undefined {
+  const { data, ticket, input } = execution;
+  const readNew = writes.length > 0 ? readerOfNew(engine, execution) : undefined;
+  const names = readNew && data?.newNames?.(ticket.body, input, writes);
+  if (!readNew || !names) return undefined;
+  for (const [object, version] of execution.snapshot) if (version && object.includes(names.id)) return undefined;
+  for (const holder of names.holders) if (engine.cache.get(holder) === undefined) readNew(holder);
+  return names.id;
+}
+
 /** Whether the run has met an object that is named after its own seed. */
 export function hasRunBefore({ data, shadow, ticket, input, snapshot }: Execution): boolean {
   if (!data || shadow || ticket.body.operation === REPAIR_OPERATION) return false;

@@ -21,7 +21,7 @@ import { commit, excessWithIndexes, findFlaw, finishShadow, type Outcome, valida
 import { type Effects, type Engine, type Execution, type Handled, handledKey, type Sent, type Step } from "./engine.ts";
 import { failureEntry, withoutResult } from "./failure-entries.ts";
 import { cacheNeeds, fetch, shadowNeeds, takeSnapshot } from "./fetching.ts";
-import { hasRunBefore, resolveScope, withIndexWrites } from "./resolving.ts";
+import { assumeNewValues, hasRunBefore, resolveScope, withIndexWrites } from "./resolving.ts";
 
 const CONFLICTS_MAX = 16;
 const HANDLED_MAX = 32_768;
@@ -175,6 +175,7 @@ export function conclude(engine: Engine, step: Step, execution: Execution, own: 
   if (validity === "conflict") runAgain(engine, step, execution);
   if (validity !== "valid") return;
   const { data } = execution;
+  const newId = assumeNewValues(engine, execution, own);
   const indexed = data && own.writes.length > 0 ? withIndexWrites(engine, execution, data, own) : undefined;
   if (indexed?.kind === "failed") {
     if (indexed.failure) concludeFailure(engine, step, execution, indexed.failure, { ...own, reads: indexed.reads });
@@ -196,6 +197,7 @@ export function conclude(engine: Engine, step: Step, execution: Execution, own: 
   const sent: Sent = { kind: "sent", digest: undefined };
   if (execution.shadow) finishShadow(engine, step, execution, effects);
   else commit(engine, step, execution, effects, sent);
+  if (newId !== undefined) engine.cache.newIds.add(newId);
   setHandled(engine, execution, sent);
   leave(engine, step, execution);
 }

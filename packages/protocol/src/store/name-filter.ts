@@ -9,14 +9,14 @@ import type { RowStore } from "./row-store.ts";
 const HASH_BYTES = 4;
 
 /** MurmurHash3's finalizer. */
-function mix(value: number): number {
+export function mix(value: number): number {
   const first = Math.imul(value ^ (value >>> 16), 0x85eb_ca6b);
   const second = Math.imul(first ^ (first >>> 13), 0xc2b2_ae35);
   return second ^ (second >>> 16);
 }
 
 /** FNV-1a. Hashes are stored, so this must never change. */
-function hashOf(name: string): number {
+export function hashOf(name: string): number {
   let hash = 0x811c_9dc5;
   for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x0100_0193);
   return mix(hash);

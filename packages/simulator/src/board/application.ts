@@ -127,7 +127,8 @@ export function executeBoard(effect: ExecuteEffect): ExecutionOutcome {
     );
   }
   if (data.holder) return outcome(refusalProblem(contract, operation, "taken"), [], 422);
-  const made = { id: facts.id("$new"), code: input.code ?? input.stamp };
+  // An execution server does not fetch a unique value that is made from the new ID.
+  const made = { id: facts.id("$new"), code: input.code ?? `code-${facts.id("$new").slice(0, 12)}` };
   const effects = operation.effects ? emitterOf({ contract, operation }, facts)("posted", { id: made.id }) : [];
   return outcome(made, [{ object: `post/${made.id}`, value: { ...made, author: user, rank: input.rank } }, ...effects]);
 }

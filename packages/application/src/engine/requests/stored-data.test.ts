@@ -36,6 +36,34 @@ test("only objects that are named after the request's own ids count as new", () 
   expect(asked).toEqual([`note/ada/${newIdOf(facts)}`, `note/ada/${newNumberOf(facts)}`]);
 });
 
+test("a unique value counts as new only if it has twelve digits of the new ID", () => {
+  const data = new StoredData(
+    mustCompile({
+      name: "posts",
+      title: "Posts",
+      version: 1,
+      objects: { post: { key: "{id}", schema: z.object({ a: z.string(), b: z.string() }), unique: [["a"], ["b"]] } },
+      operations: {
+        add: {
+          title: "Add",
+          input: z.object({}),
+          output: z.null(),
+          access: [{ object: "post/{$new}", mode: "create" }],
+        },
+      },
+    }),
+  );
+  const id = newIdOf(factsOfTicket(ticket));
+  const value = JSON.stringify({ a: `hello-${id.slice(0, 12)}`, b: `hello-${id.slice(0, 11)}` });
+  const writes = [{ object: `post/${id}`, value }];
+  data.resolve(ticket, "{}", () => null);
+  const derived = data.deriveIndexWrites(writes, () => null);
+  const holders = derived.kind === "derived" ? derived.reads.filter((name) => name.startsWith("$unique/post.a/")) : [];
+  expect(holders).toHaveLength(1);
+  expect(data.newNames(ticket, "{}", writes)).toEqual({ id, holders });
+  expect(data.newNames(ticket, "{}", [{ object: "post/old", value }])).toBeUndefined();
+});
+
 test("requests that share a seed, as shadow runs do, each get their own scope", () => {
   const data = new StoredData(contract);
   const firstOf = (input: string, principal: string) => {

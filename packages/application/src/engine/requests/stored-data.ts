@@ -9,15 +9,18 @@ import {
   type OperationContract,
   operationOf,
 } from "../../model/contract/contract-json.ts";
+import { uniqueEntriesOf } from "../../model/contract/unique-entries.ts";
 import { userOf } from "../../model/names/names.ts";
 import { factsOfTicket } from "../../model/names/request-facts.ts";
 import type { FieldProblem } from "../../model/names/template.ts";
 import { type DataFailure, deriveIndexWrites, failureOf } from "../constraints/index-writes.ts";
 import { conflictFailure } from "../constraints/reports.ts";
+import { fieldValue } from "../indexes/index-entries.ts";
 import { upcomingPages } from "../indexes/index-tree.ts";
 import { LocalIndex, localIndexesOf, type ReadPage } from "../indexes/local-index.ts";
 import { LimitExceeded, type ReadObject } from "../indexes/object-reader.ts";
 import { QueryCache } from "../indexes/query-cache.ts";
+import { holderOf } from "../indexes/stored-names.ts";
 import { ParsedObjects, type ParseObject } from "../records/parsed-objects.ts";
 import { evaluateAccess } from "../scope/access.ts";
 import { lookupsOf, subjectOf } from "../scope/lookups.ts";
@@ -52,6 +55,9 @@ interface DerivedWrites {
   readonly writes: readonly Write[];
   readonly upcoming?: readonly string[];
 }
+
+/** A value with so many digits of a new ID is taken with a chance of one in 2⁴⁸ for each value that differs only in them. */
+const UNGUESSABLE_DIGITS = 12;
 
 export class StoredData {
   readonly #contract: ContractJson;
@@ -168,6 +174,29 @@ export class StoredData {
     } catch (error) {
       return failed(failureOf(error));
     }
+  }
+
+  /** If a write has the request's `$new` in its key: that ID, and the holders of the unique values that are made from it. */
+  newNames(
+    ticket: TicketFacts & { readonly operation: string },
+    inputText: string,
+    writes: readonly Write[],
+  ): { readonly id: string; readonly holders: string[] } | undefined {
+    const operation = operationOf(this.#contract, ticket.operation);
+    const id = operation?.scoped ? this.#requests.of(operation, inputText, ticket).facts.usedNewId() : undefined;
+    if (id === undefined || !writes.some(({ object }) => object.includes(id))) return undefined;
+    const start = id.slice(0, UNGUESSABLE_DIGITS);
+    const holders = writes.flatMap(({ object, value: bytes }) => {
+      const type = objectContractOf(this.#contract, object);
+      if (!type || !bytes.includes(start)) return [];
+      const { value } = this.#parse(object, bytes);
+      const isNew = (field: string): boolean => {
+        const text = fieldValue(value, field);
+        return typeof text === "string" && text.includes(start);
+      };
+      return uniqueEntriesOf(type).flatMap((entry) => (entry.fields.some(isNew) && holderOf(type, entry, value)) || []);
+    });
+    return { id, holders };
   }
 
   /** To a replica a deleted object still has a version, so creating it again is a write. Testers check that it was deleted. */

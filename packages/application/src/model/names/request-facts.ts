@@ -31,6 +31,8 @@ export interface RequestValues<Data = unknown, Type extends string = string> ext
 export interface TicketValues extends RequestFacts {
   /** Whether an object's name contains an id that was derived from this ticket so far. */
   hasOwnId(object: string): boolean;
+  /** The value of `{$new}`, if it was derived so far. */
+  usedNewId(): string | undefined;
 }
 
 export function factsOfTicket(ticket: { principal: string; now: number; seed?: string }): TicketValues {
@@ -45,7 +47,7 @@ export function factsOfTicket(ticket: { principal: string; now: number; seed?: s
       if (object.includes(label === "$newNumber" ? String(newNumberOf({ id })) : derived)) return true;
     return false;
   };
-  return { principal: ticket.principal, now: ticket.now, id, hasOwnId };
+  return { principal: ticket.principal, now: ticket.now, id, hasOwnId, usedNewId: () => ids.get("$new") };
 }
 
 /** The value of `{$new}`. */
