@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { type BuildOptions, build, type Plugin } from "esbuild";
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { englishZod } from "../../applications/zod-locales.ts";
+import { stableShapes } from "./stable-shapes.ts";
 import { withCacheReader, withLoader } from "./worker-loader.ts";
 import { ACCEPTANCE_WORKER, EXECUTION_WATCH, EXECUTION_WORKER, WORKERS_FOLDER } from "./worker-programs.ts";
 
@@ -31,7 +32,7 @@ async function codeOf(entry: string, format: BuildOptions["format"]): Promise<st
     minifyWhitespace: true,
     lineLimit: 200,
     legalComments: "none",
-    plugins: [directBuiltins, englishZod],
+    plugins: [directBuiltins, englishZod, stableShapes],
   });
   return outputFiles[0]?.text ?? "";
 }
