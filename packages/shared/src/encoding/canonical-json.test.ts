@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { canonicalJson } from "./canonical-json.ts";
+import { canonicalJson, inCanonicalOrder } from "./canonical-json.ts";
 
 /** The definition, without shortcuts. */
 function plain(value: unknown): string {
@@ -16,8 +16,18 @@ test("the shortcuts change no text", () => {
   fc.assert(
     fc.property(fc.oneof(fc.jsonValue({ stringUnit: unit }), wide), (value) => {
       expect(canonicalJson(value)).toBe(plain(value));
+      expect(JSON.stringify(inCanonicalOrder(value))).toBe(JSON.stringify(JSON.parse(plain(value))));
     }),
     { numRuns: 1_000 },
   );
   expect(canonicalJson({ b: undefined, a: [undefined], c: { d: undefined } })).toBe('{"a":[null],"c":{}}');
+});
+
+test("a value in canonical order is what a reader of the text gets", () => {
+  const value = {
+    z: [undefined, Number.NaN, -0],
+    gone: undefined,
+    own: JSON.parse('{"__proto__":{"a":1}}') as unknown,
+  };
+  expect(inCanonicalOrder(value)).toStrictEqual(JSON.parse(canonicalJson(value)));
 });

@@ -43,4 +43,16 @@ const hasNoKeys = (items: readonly unknown[]): boolean =>
 const isScalar = (value: unknown): boolean => value === null || typeof value !== "object";
 
 /** The value as a reader of its canonical JSON sees it, with sorted keys. */
-export const inCanonicalOrder = (value: unknown): unknown => JSON.parse(canonicalJson(value)) as unknown;
+export function inCanonicalOrder(value: unknown): unknown {
+  if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
+  // Adding zero turns -0 into 0.
+  if (Number.isFinite(value)) return (value as number) + 0;
+  if (typeof value !== "object" || Object.hasOwn(value, "__proto__")) return JSON.parse(canonicalJson(value));
+  if (Array.isArray(value)) return [...value].map(inCanonicalOrder);
+  const copy: Record<string, unknown> = {};
+  for (const key of sortedKeys(value)) {
+    const item = (value as Readonly<Record<string, unknown>>)[key];
+    if (item !== undefined) copy[key] = inCanonicalOrder(item);
+  }
+  return copy;
+}

@@ -56,6 +56,8 @@ export class OperationSteps {
   /** Absent for an operation that is not scoped. */
   readonly scope: Scope | undefined;
   readonly buffer: TransactionBuffer;
+  /** The writes as {@link denial} saw them. Rules get copies, so a {@link finish} that follows at once can use these. */
+  #checked: RecordedWrite[] | undefined;
 
   /** @param read gives a handler the value of an object */
   constructor(request: OperationRequest, scope: Scope | undefined, read: (object: string) => Promise<unknown>) {
@@ -92,7 +94,7 @@ export class OperationSteps {
     const { request } = this;
     const { contract, operation, routine, hasHandler } = request;
     const writes = this.buffer.writes();
-    let known: RecordedWrite[] | undefined;
+    let known = this.#checked;
     const stored = (): RecordedWrite[] => {
       known ??= this.#stored(before, writes);
       return known;
@@ -115,7 +117,9 @@ export class OperationSteps {
   /** The failure of a request that violates a policy, once its writes are known. It needs no reply. */
   denial(before: Values): CheckFailure | undefined {
     if (!this.request.policies) return undefined;
-    return checkPolicies(this.#policyRequest(before, this.#stored(before, this.buffer.writes())));
+    const writes = this.#stored(before, this.buffer.writes());
+    if (!this.request.hasHandler) this.#checked = writes;
+    return checkPolicies(this.#policyRequest(before, writes));
   }
 
   /** The result for a declared refusal; undefined for any other error. */

@@ -271,8 +271,9 @@ class Judge {
   }
 
   #valueOf(object: string, isAfter: boolean): unknown {
-    const holder = [...(isAfter ? [this.#written] : []), this.#before, this.#lookedUp].find((each) => each.has(object));
-    if (!holder) throw new MissingEvidence(object);
-    return holder.get(object);
+    if (isAfter && this.#written.has(object)) return this.#written.get(object);
+    if (this.#before.has(object)) return this.#before.get(object);
+    if (!this.#lookedUp.has(object)) throw new MissingEvidence(object);
+    return this.#lookedUp.get(object);
   }
 }

@@ -13,13 +13,16 @@ export const effectLabel = (position: number): string => `$effect${position}`;
 
 export const LABELS = Array.from({ length: EFFECT_LIMITS.perRequestMax }, (_, position) => effectLabel(position));
 
+const OUTBOX_PREFIX = `${OUTBOX_TYPE}/`;
+const isNewEntry = ({ object, before, after }: RecordedWrite): boolean =>
+  !before && Boolean(after) && object.startsWith(OUTBOX_PREFIX);
+
 /** Lists the effects in the order of emission. Any position is accepted, because other versions assign them differently. */
 export function placedEffects(
   writes: readonly RecordedWrite[],
   id: Facts["id"],
 ): { effect: Effect; position: number }[] {
-  return writes.flatMap(({ object, before, after }) => {
-    if (before || !after || !object.startsWith(`${OUTBOX_TYPE}/`)) return [];
+  return writes.filter(isNewEntry).flatMap(({ object, after }) => {
     const key = object.slice(OUTBOX_TYPE.length + 1);
     const position = LABELS.findIndex((label) => id(label) === key);
     const stored = writes.find((write) => write.object === `${PAYLOAD_TYPE}/${key}`)?.after;

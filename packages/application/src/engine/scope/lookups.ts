@@ -33,9 +33,13 @@ export const templatesOf = memoized(
     }),
 );
 
+const keyFieldsOf = memoized(({ key }: Pick<ObjectContract, "key">) =>
+  key.split("/").map((part) => /^\{(.*)\}$/.exec(part)?.[1] ?? null),
+);
+
 /** Where a field is in the type's key, from 1; 0 if it is not. */
-export const keyPosition = ({ key }: Pick<ObjectContract, "key">, steps: readonly PathStep[]): number =>
-  steps.length === 1 ? key.split("/").indexOf(`{${steps[0]?.name}}`) + 1 : 0;
+export const keyPosition = (type: Pick<ObjectContract, "key">, steps: readonly PathStep[]): number =>
+  steps.length === 1 ? keyFieldsOf(type).indexOf(steps[0]?.name ?? "") + 1 : 0;
 
 /**
  * By lookup, the objects that it names: one or none, unless the subject has several values. A part of the key goes before a
@@ -49,6 +53,7 @@ export function lookupsOf(
   read: ReadObject,
 ): Map<string, readonly string[]> {
   const found = new Map<string, readonly string[]>();
+  if (!type.lookups) return found;
   const keysAt = (steps: readonly PathStep[]): readonly string[] => {
     const root = steps[0]?.name ?? "";
     if (root === "$user") return keysOf([user]);

@@ -1,4 +1,5 @@
 /** Follows the paths in templates (`{slug}`, `{page[].author}`) through values, and makes object names of what they lead to. */
+import { memoized } from "../values/memoized.ts";
 import { escapeKey } from "./names.ts";
 import type { PathStep, Template } from "./template.ts";
 
@@ -19,12 +20,14 @@ function collect(value: unknown, steps: readonly PathStep[], at: number, found: 
   return true;
 }
 
-export const fieldsOf = (template: Template): (readonly PathStep[])[] =>
-  template.parts.filter((part) => part.kind === "field").map((part) => part.steps);
+export const fieldsOf = memoized((template: Template): readonly (readonly PathStep[])[] =>
+  template.parts.filter((part) => part.kind === "field").map((part) => part.steps),
+);
 
 const isKeyValue = (value: unknown): value is string | number => typeof value === "string" || typeof value === "number";
 
 export function keysOf(values: readonly unknown[]): string[] {
+  if (values.length === 1) return isKeyValue(values[0]) ? [escapeKey(values[0])] : [];
   const keys = values.filter(isKeyValue).map(escapeKey);
   return keys.length > 1 ? [...new Set(keys)] : keys;
 }
@@ -36,14 +39,21 @@ export const namesFrom = (
   countMax: number,
 ): string[] | undefined => joinedNames(template, values.map(keysOf), countMax);
 
+const isSingle = (keys: readonly string[]): boolean => keys.length === 1;
+
 /** The same for values that are escaped already. */
 export function joinedNames(
   template: Template,
   keys: readonly (readonly string[])[],
   countMax: number,
 ): string[] | undefined {
-  let names = [""];
   let field = 0;
+  if (countMax > 0 && keys.every(isSingle)) {
+    let name = "";
+    for (const part of template.parts) name += part.kind === "text" ? part.text : keys[field++]?.[0];
+    return [name];
+  }
+  let names = [""];
   for (const part of template.parts) {
     const texts = part.kind === "text" ? [part.text] : (keys[field++] ?? []);
     if (names.length * texts.length > countMax) return undefined;

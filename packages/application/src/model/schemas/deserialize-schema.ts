@@ -21,11 +21,13 @@ export interface ValueReader {
 
 export function deserializeSchema({ nodes, alters }: SerializedSchema): ValueReader {
   const schema = new Opener(nodes).schema(0);
+  // It leaves invalid values, and schemas that it cannot compile, to the interpreter.
+  const compiled = core.compile(schema);
   return {
     alters,
     read(value) {
       // Try without the custom error map first: it makes zod several times slower even for valid values.
-      const plain = core.safeParse(schema, value);
+      const plain = core.safeParse(compiled, value);
       const result = plain.success ? plain : core.safeParse(schema, value, { error: expectedOf });
       if (result.success) return { ok: true, value: alters ? result.data : value };
       return { ok: false, problems: problemsOf(result.error.issues, value) };

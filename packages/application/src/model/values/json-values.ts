@@ -7,14 +7,16 @@ export const isObject = (value: unknown): value is JsonObject =>
 /** Deep equality of two JSON values; the order of keys does not count. */
 export function jsonEqual(first: unknown, second: unknown): boolean {
   if (first === second) return true;
-  if (Array.isArray(first) && Array.isArray(second))
-    return first.length === second.length && first.every((item, index) => jsonEqual(item, second[index]));
+  if (Array.isArray(first) && Array.isArray(second)) {
+    if (first.length !== second.length) return false;
+    for (let at = 0; at < first.length; at++) if (!jsonEqual(first[at], second[at])) return false;
+    return true;
+  }
   if (!isObject(first) || !isObject(second)) return false;
   const keys = Object.keys(first);
-  return (
-    keys.length === Object.keys(second).length &&
-    keys.every((key) => Object.hasOwn(second, key) && jsonEqual(first[key], second[key]))
-  );
+  if (keys.length !== Object.keys(second).length) return false;
+  for (const key of keys) if (!Object.hasOwn(second, key) || !jsonEqual(first[key], second[key])) return false;
+  return true;
 }
 
 /** Names of the top-level fields in which two objects differ; undefined when one of them is no JSON object. */
