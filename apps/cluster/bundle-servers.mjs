@@ -80,6 +80,7 @@ mkdirSync(outdir, { recursive: true });
 await bundleWorkers();
 await bundle("main.cjs", { entryPoints: [join(dist, "start", "main.js")] });
 await bundle("scrub-thread.cjs", { entryPoints: [join(dist, "state-replica", "scrub", "scrub-thread.js")] });
+await bundle("erasure-thread.cjs", { entryPoints: [join(dist, "state-replica", "erasure", "erasure-thread.js")] });
 await bundle("snapshot-thread.cjs", { entryPoints: [join(dist, "state-replica", "horizon", "snapshot-thread.js")] });
 await bundle("gather-thread.cjs", { entryPoints: [join(dist, "state-replica", "joining", "gather-thread.js")] });
 await bundle("kubernetes-client.cjs", {

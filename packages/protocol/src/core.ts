@@ -113,8 +113,16 @@ export type CheckpointedInput<Durable> =
 export type CheckpointedEffect<Durable> =
   /** `token` comes back with the answer. `fresh`: from the disk and not from a cache of the journal (scrubbing). */
   | { readonly kind: "readRecord"; readonly number: RecordNumber; readonly token: string; readonly fresh: boolean }
-  /** Writes a damaged record again in its place, if its bytes are those that the journal's hash chain binds. */
-  | { readonly kind: "repairRecord"; readonly number: RecordNumber; readonly record: Durable };
+  /**
+   * Writes a damaged record again in its place, if its bytes are those that the journal's hash chain binds, or if the core
+   * vouches that it `isReplacement`. Earlier appends become durable first.
+   */
+  | {
+      readonly kind: "repairRecord";
+      readonly number: RecordNumber;
+      readonly record: Durable;
+      readonly isReplacement?: true;
+    };
 
 export interface Checkpoint {
   /** The checkpoint covers exactly the records below this number. */

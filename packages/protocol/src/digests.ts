@@ -7,9 +7,9 @@ import {
   type BatchSummary,
   ByteReader,
   ByteWriter,
-  DIGEST_BYTES,
   type ChangeRecord,
   type Digest,
+  DIGEST_BYTES,
   encodeBatch,
   encodeSummary,
   haveSameTerms,
@@ -19,6 +19,7 @@ import {
   OBJECT_CLUSTERS,
   type ObjectClusterNumber,
   type ParentReference,
+  readErased,
   readLegacySummary,
   type RequestId,
   type Terms,
@@ -110,6 +111,10 @@ function writeVersion(version: ChecksummedVersion, requestId: RequestId, use: "k
 export const computeC1 = (hasher: Hasher, version: ChecksummedVersion, requestId: RequestId): Digest =>
   hashWritten(hasher, writeVersion(version, requestId, "brief"));
 
+/** Like {@link computeC1}, for a version from this replica's own history, whose value may be erased. */
+export const storedC1 = (hasher: Hasher, version: ChecksummedVersion, requestId: RequestId): Digest =>
+  readErased(version.bytes)?.digest ?? computeC1(hasher, version, requestId);
+
 /** The bytes whose hash is the version's C1. Whoever knows that can check them without decoding anything. */
 export const c1Input = (version: ChecksummedVersion, requestId: RequestId): Uint8Array =>
   writeVersion(version, requestId, "kept").finish();
@@ -133,22 +138,23 @@ export function extendC2(hasher: Hasher, previous: Digest, c1: Digest, verdictDi
 export const passDigest = (hasher: Hasher, changeDigest: Digest): Digest =>
   hashWritten(hasher, new ByteWriter().text("pass").digest(changeDigest));
 
-/** The C1 of every write is computed from its bytes here. */
+/** The C1 of every write is computed from its bytes here. Markers count only in a batch that `isRewritten`. */
 export function manifestEntryOf(
   hasher: Hasher,
   { ticket, reply, writes }: Pick<ChangeRecord, "ticket" | "reply" | "writes">,
+  isRewritten = false,
 ): ManifestEntry {
   const { requestId, attempt, now } = ticket.body;
   return {
     requestId,
     attempt,
     admittedAt: now,
-    replyDigest: digestReply(hasher, reply),
+    replyDigest: (isRewritten && readErased(reply)?.digest) || digestReply(hasher, reply),
     writes: writes.map((write) => ({
       object: write.object,
       number: write.number,
       epoch: write.epoch,
-      c1: computeC1(hasher, write, requestId),
+      c1: (isRewritten ? storedC1 : computeC1)(hasher, write, requestId),
     })),
   };
 }
@@ -158,18 +164,24 @@ export interface DigestedSummary extends BatchSummary {
   readonly digest: Digest;
 }
 
+/** The digest of the bytes that the batch had when it was accepted. */
+export const contentDigestOf = (hasher: Hasher, batch: Batch): Digest =>
+  batch[0].erasure?.content ?? hasher.sha256(encodeBatch(batch));
+
 /** Pass `manifest` if it is known already. */
 export function summarize(
   hasher: Hasher,
   batch: Batch,
-  manifest: readonly ManifestEntry[] = batch.map((record) => manifestEntryOf(hasher, record)),
+  manifest: readonly ManifestEntry[] = batch.map((record) =>
+    manifestEntryOf(hasher, record, batch[0].erasure !== undefined),
+  ),
 ): DigestedSummary {
   const [first] = batch;
   const { ticket, serial, links } = first;
   const terms = ticket.body;
   const bytes = isLegacy(first)
     ? encodeLegacySummary(first, manifest[0] as ManifestEntry)
-    : encodeSummary({ terms, serial, links, manifest }, hasher.sha256(encodeBatch(batch)));
+    : encodeSummary({ terms, serial, links, manifest }, contentDigestOf(hasher, batch));
   return { terms, serial, links, manifest, bytes, digest: digestSummary(hasher, bytes) };
 }
 

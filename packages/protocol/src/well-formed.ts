@@ -9,6 +9,7 @@ import {
   type ChainLink,
   type ChangeRecord,
   isDigest,
+  isErased,
   isLegacy,
   isNestedWithin,
   isRequestId,
@@ -117,6 +118,7 @@ function findEntryFlaw(record: ChangeRecord): string | undefined {
   const { ticket, reads, writes } = record;
   const flaw = findRequestFlaw(ticket);
   if (flaw) return flaw;
+  if (record.erasure !== undefined || isErased(record.reply)) return "reply: marked as erased";
   if (!isWithin(record.input, LIMITS.inputBytesMax)) return "input: size";
   if (!isWithin(record.reply, LIMITS.replyBytesMax)) return "reply: size";
   if (!isNestedWithin(record.reply, LIMITS.valueDepthMax)) return "reply: nesting";
@@ -129,6 +131,7 @@ function findEntryFlaw(record: ChangeRecord): string | undefined {
   for (const write of writes) {
     if (!isWithin(write.object, LIMITS.objectNameBytesMax)) return "writes: object name";
     if (!isCount(write.epoch) || !isCount(write.number) || !isParent(write.parent)) return "writes: reference";
+    if (isErased(write.bytes)) return "writes: marked as erased";
     if (!isWithin(write.bytes, LIMITS.objectBytesMax)) return "writes: size";
     if (!isNestedWithin(write.bytes, LIMITS.valueDepthMax)) return "writes: nesting";
     bytes += write.bytes.length;

@@ -110,6 +110,18 @@ export interface ChangeRecord {
   readonly serial: number;
   /** One per ticket cluster, in the ticket's order. */
   readonly links: readonly ChainLink[];
+  /** Only in the first entry of a batch in which markers have replaced values (`erasure.ts`). */
+  readonly erasure?: BatchErasure;
+}
+
+/** What keeps a rewritten batch verifiable (docs/internals/protocol.md §15). */
+export interface BatchErasure {
+  /** The digest of the bytes that it had, which the batch digest covers. */
+  readonly content: Digest;
+  /** The last erasure that changed it; 0 for an aborted batch, which no decision names. */
+  readonly number: number;
+  /** The path from its digest to that erasure's Merkle root. */
+  readonly proof: readonly Digest[];
 }
 
 /** The unit of replication, voting and settlement. Its entries have equal terms, serials and links. */

@@ -73,7 +73,9 @@ export type Decision =
     }
   /** The end of this slot is a possible horizon. `replaces`: an earlier mark that is given up to make room. */
   | { readonly kind: "marked"; readonly replaces?: Slot }
-  | { readonly kind: "horizon"; readonly horizon: Horizon };
+  | { readonly kind: "horizon"; readonly horizon: Horizon }
+  /** Erasures are numbered from 1. `plan` is an encoded `ErasurePlan`. */
+  | { readonly kind: "erased"; readonly number: number; readonly plan: Uint8Array };
 
 export interface SlotDecisions {
   readonly slot: Slot;

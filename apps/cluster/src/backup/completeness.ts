@@ -1,6 +1,7 @@
 /**
  * Compares a set of files with their cluster's inventory. `backup`, `backup verify` and `restore` all use this check.
  */
+import { fileOfSnapshot } from "@redoubt/shared";
 import { decodeSegmentHeader, segmentFileName } from "../adapters/journal/segments/segment-format.ts";
 import { scanRecords } from "../adapters/journal/segments/segment-scan.ts";
 import { decodeHorizonFile, HORIZON_FILE, snapshotFileName } from "../adapters/journal/snapshot-files.ts";
@@ -88,7 +89,7 @@ function coveredByHorizon(folder: string, files: SavedFiles): number | string {
   if (!saved) return 0;
   const base = saved.bytes && decodeHorizonFile(saved.bytes);
   if (!base) return `${folder}/${HORIZON_FILE} is damaged`;
-  const name = `${folder}/${snapshotFileName(base.horizon.slot)}`;
+  const name = `${folder}/${snapshotFileName(fileOfSnapshot(base.horizon))}`;
   const size = files.get(name)?.size;
   if (size === undefined) return `${name} is missing`;
   return size < base.horizon.bytes ? `${name} is truncated` : base.from;

@@ -277,10 +277,17 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     this.#feed({ kind: "recordRead", number, token, record });
   }
 
-  async #repair({ number, record }: RepairEffect): Promise<void> {
+  async #repair({ number, record, isReplacement }: RepairEffect): Promise<void> {
     const { journal, codec } = this.#parts;
     if (!journal) throw new Error("a core without a journal tried to repair records");
-    const ok = await journal.repair(number, codec.encode(record)).catch(() => false);
+    const repair = async (payload: Uint8Array): Promise<boolean> => {
+      await journal.sync();
+      if (!isReplacement) return journal.repair(number, payload);
+      await journal.closeBefore(number + 1);
+      await journal.rewrite(new Map([[number, payload]]));
+      return true;
+    };
+    const ok = await repair(Uint8Array.from(codec.encode(record))).catch(() => false);
     this.#feed({ kind: "recordRepaired", number, ok });
   }
 

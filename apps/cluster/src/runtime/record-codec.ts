@@ -66,7 +66,7 @@ export const recordCodec: RecordCodec = {
     if (isChange(record)) {
       const { batch } = record;
       // A repair must reproduce the bytes that were journalled.
-      const isOld = isLegacy(batch[0]);
+      const isOld = isLegacy(batch[0]) && !batch[0].erasure;
       const writer = new ByteWriter(16 + encodeBatch(batch).length + DIGEST_BYTES * record.parents.length);
       writer.u8(isOld ? LEGACY_CHANGE : BATCH).u8(CHANGE_KINDS.indexOf(record.kind));
       if (isOld) writeLegacyRecord(writer, batch[0]);

@@ -33,6 +33,7 @@ import { type ComponentBasis, firstRegulator, journalCounters, openServerJournal
 import { reportReplay } from "../server-base/replay-progress.ts";
 import { LimitWarnings } from "../server-base/limit-warnings.ts";
 import { openServerStore } from "../server-base/server-store.ts";
+import { ErasureRunner } from "./erasure/erasure-runner.ts";
 import { ReplicaHistory } from "./horizon/replica-history.ts";
 import { SuppliedSnapshots } from "./horizon/supplied-snapshots.ts";
 import { IndexUpkeep } from "./index-upkeep.ts";
@@ -129,12 +130,13 @@ interface Reporting {
   readonly supplied: SuppliedSnapshots;
   readonly upkeep: StoreUpkeep;
   readonly history: ReplicaHistory;
+  readonly erasure: ErasureRunner;
   readonly limits: LimitWarnings;
 }
 
 function healthOf(
   { core, journal, store, driver }: Pick<OpenReplica, "core" | "journal" | "store" | "driver">,
-  { testing, supplied, upkeep, history, limits }: Reporting,
+  { testing, supplied, upkeep, history, erasure, limits }: Reporting,
 ): () => HealthPart {
   // A replica that has restarted does its share once it has a new epoch, its test threads and its indexes, and has caught up.
   let hasRejoined = false;
@@ -156,6 +158,7 @@ function healthOf(
       storeBytes: storeBytes(store.directory),
       suppliedObjects: supplied.writtenObjects,
       erasedThrough: upkeep.erasedThrough,
+      ...erasure.counters(core),
       ...journalCounters(journal),
       ...scrubCounters(core),
       ...history.counters(core),
@@ -206,6 +209,13 @@ export async function openReplica(
     input: (input) => driver.input(input),
     storeBacklog: () => driver.storeBacklog,
   });
+  const erasure = new ErasureRunner({
+    journal,
+    log,
+    history,
+    upkeep,
+    ended: (token, result) => driver.input({ kind: "erasureEnded", token, result }),
+  });
   const driver: Driver<StateReplicaInput, StateReplicaEffect> = new Driver<StateReplicaInput, StateReplicaEffect>({
     core,
     journal,
@@ -218,13 +228,17 @@ export async function openReplica(
       if (effect.kind === "test") testing.test(effect);
       else if (effect.kind === "derive") derive(effect);
       else if (effect.kind === "listKeys") void indexes.list(effect);
+      else if (effect.kind === "erasureJob") erasure.start(effect);
       else if (effect.kind === "sweep") scrubReader.order(effect);
       else if (effect.kind === "snapshotLoaded") testing.confidential.loaded(effect.versions);
       else history.perform(effect);
       if (effect.kind === "dropHistory" && !effect.base.horizon.isJoin) upkeep.horizonMoved(effect.base.horizon.slot);
       if (effect.kind === "sweep" && effect.order.kind === "begin") void upkeep.check(effect.order.plan);
     },
-    onStepped: () => history.stepped(core),
+    onStepped() {
+      history.stepped(core);
+      erasure.stepped(core);
+    },
     isInternal: ({ kind }) => kind === "test" || kind === "derive" || kind === "snapshotLoaded" || kind === "listKeys",
     checkpoints: {
       ...replicaCheckpoints(confidentialDigests(applications.all).current, testing.confidential, log),
@@ -245,6 +259,7 @@ export async function openReplica(
     () => journal.shortage ?? journal.sync(),
     // These threads write no files, so nothing waits for their exit.
     () => void Promise.all([scrubReader.close(), testing.close()]),
+    () => erasure.close(),
     () => history.close(),
     () => store.close(),
     () => journal.close(),
@@ -252,6 +267,6 @@ export async function openReplica(
   server.onStop(close);
   await driver.load();
   await indexes.build(reportReplay(server));
-  const health = healthOf({ core, journal, store, driver }, { testing, supplied, upkeep, history, limits });
+  const health = healthOf({ core, journal, store, driver }, { testing, supplied, upkeep, history, erasure, limits });
   return { core, journal, store, driver, isStarting: testing.isStarting, health, close };
 }

@@ -1,10 +1,10 @@
 /** When a primary or standby regulator writes checkpoints. */
-import { convertRegulatorCheckpoint, type TrafficRegulator } from "@redoubt/protocol";
+import { convertRegulatorCheckpoint } from "@redoubt/protocol";
 import type { Journal } from "../adapters/journal/index.ts";
 import { type CheckpointOptions, keepCheckpoint } from "../runtime/checkpoints/checkpoints.ts";
-import type { JournalCutter } from "../runtime/checkpoints/journal-cutter.ts";
 import { createHasher } from "../runtime/hasher.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
+import type { LogUpkeep } from "./log-upkeep.ts";
 
 /** Identifies a regulator's checkpoint state and the core's format. Increment the number when the format changes. */
 const CHECKPOINT_OWNER = "traffic-regulator 2";
@@ -30,12 +30,9 @@ export async function migrateCheckpoints(journal: Journal): Promise<void> {
   }
 }
 
-export const checkpointOptions = (
-  { log }: Pick<ServerProcess, "log">,
-  cutter?: JournalCutter,
-  core?: Pick<TrafficRegulator, "erasures">,
-): CheckpointOptions => ({
-  erasures: () => core?.erasures ?? 0,
+export const checkpointOptions = ({ log }: Pick<ServerProcess, "log">, upkeep?: LogUpkeep): CheckpointOptions => ({
+  erasures: () => upkeep?.erasures ?? 0,
+  onErased: (erasures) => upkeep?.erased(erasures),
   owner: CHECKPOINT_OWNER,
   everyRecords: CHECKPOINT_RECORDS,
   fewestRecords: CHECKPOINT_RECORDS_MIN,
@@ -43,7 +40,7 @@ export const checkpointOptions = (
   bytesPerRecord: CHECKPOINT_BYTES_PER_RECORD,
   onSaved: (saved) => {
     log.info(saved, "checkpoint");
-    cutter?.saved(saved.through);
+    upkeep?.saved(saved.through);
   },
   onFailure: (error) => log.warn({ error: error.message }, "checkpoint failed"),
 });

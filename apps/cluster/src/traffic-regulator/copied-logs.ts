@@ -7,11 +7,11 @@ import type { Epoch } from "@redoubt/shared";
 import { discardJournal } from "../adapters/journal/discard.ts";
 import type { Journal } from "../adapters/journal/index.ts";
 import { Checkpoints, keepCheckpoint } from "../runtime/checkpoints/checkpoints.ts";
-import { JournalCutter } from "../runtime/checkpoints/journal-cutter.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import { openServerJournal } from "../server-base/component.ts";
 import { checkpointOptions } from "./checkpoint-options.ts";
+import { LogUpkeep } from "./log-upkeep.ts";
 
 export interface CopiedState {
   readonly epoch: Epoch;
@@ -22,16 +22,17 @@ export interface CopiedState {
 export class CopiedLogs {
   readonly core: TrafficRegulator;
   readonly journal: Journal;
+  readonly upkeep: LogUpkeep;
   readonly #checkpoints: Checkpoints;
   #isStopping = false;
 
   private constructor(core: TrafficRegulator, journal: Journal, server: ServerProcess) {
     this.core = core;
     this.journal = journal;
-    const cutter = new JournalCutter(journal, server.log);
-    cutter.allow(Number.MAX_SAFE_INTEGER);
-    this.#checkpoints = new Checkpoints(core, journal, checkpointOptions(server, cutter, core));
+    this.upkeep = new LogUpkeep(core, journal, server.log);
+    this.#checkpoints = new Checkpoints(core, journal, checkpointOptions(server, this.upkeep));
     this.#checkpoints.begin();
+    this.#checkpoints.makeIfDue();
     // The journal is closed before the links, which were opened first.
     server.onStop(async () => {
       this.#isStopping = true;

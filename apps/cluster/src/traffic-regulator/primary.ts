@@ -10,13 +10,13 @@ import {
 } from "@redoubt/protocol";
 import type { ControlMessage, ToTrafficRegulator } from "@redoubt/shared";
 import type { Journal } from "../adapters/journal/index.ts";
-import { JournalCutter } from "../runtime/checkpoints/journal-cutter.ts";
 import { Driver, type OwnEffect } from "../runtime/driver.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { HealthPart, ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { journalCounters, openServerJournal } from "../server-base/component.ts";
 import type { Takeover } from "./standby.ts";
 import { checkpointOptions, migrateCheckpoints } from "./checkpoint-options.ts";
+import { LogUpkeep } from "./log-upkeep.ts";
 import type { ClientListener } from "./client-listener.ts";
 import { step } from "./copied-logs.ts";
 import type { LookUpRequest } from "./http/client-api.ts";
@@ -54,6 +54,7 @@ export class PrimaryRegulator {
   readonly #driver: RegulatorDriver;
   readonly #logs: LogServer;
   readonly #outbox: OutboxLink;
+  readonly #upkeep: LogUpkeep;
   readonly #listener: ClientListener;
   /** Both change at the first traced request, so that messages cost nothing more while tracing is off. */
   #hops: HopReader | undefined;
@@ -70,9 +71,7 @@ export class PrimaryRegulator {
     this.#listener = listener;
     this.#logs = new LogServer(server, core);
     this.#outbox = new OutboxLink(server, core, effectsOf);
-    const cutter = new JournalCutter(journal, server.log);
-    // Checkpoints hold the whole state, so records before the older one are never read again.
-    cutter.allow(Number.MAX_SAFE_INTEGER);
+    this.#upkeep = new LogUpkeep(core, journal, server.log);
     const reportReadiness = readinessReporter(core, server);
     this.#driver = new Driver({
       core,
@@ -84,7 +83,7 @@ export class PrimaryRegulator {
         this.#logs.stepped();
         if (reportReadiness()) onReady();
       },
-      checkpoints: checkpointOptions(server, cutter, core),
+      checkpoints: checkpointOptions(server, this.#upkeep),
       isCurrent: takeover?.copy !== undefined,
       perform: (effect) => this.#perform(effect),
     });
@@ -181,6 +180,7 @@ export class PrimaryRegulator {
       counters: {
         steps: this.#driver.steps,
         clockMs: Date.now(),
+        erasures: this.#upkeep.lastErasure,
         epoch: this.#core.epoch,
         configurationVersion: this.#core.configurationVersion,
         belowQuorum: Number(this.#core.isBelowQuorum),

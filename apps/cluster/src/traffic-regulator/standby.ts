@@ -143,8 +143,13 @@ export class RegulatorStandby {
   }
 
   get health(): Pick<HealthPart, "ready" | "role" | "counters"> {
-    const { core } = this.#logs ?? {};
-    const counters = { epoch: 0, configurationVersion: core?.configurationVersion ?? 0, ...core?.logs };
+    const { core, upkeep } = this.#logs ?? {};
+    const counters = {
+      epoch: 0,
+      erasures: upkeep?.lastErasure ?? 0,
+      configurationVersion: core?.configurationVersion ?? 0,
+      ...core?.logs,
+    };
     return { ready: this.#copied !== undefined, role: "backup", counters };
   }
 

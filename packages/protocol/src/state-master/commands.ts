@@ -102,7 +102,12 @@ export type HorizonCommand = {
   /** The idempotency window, or -1 if the proposer has seen it pass by the clocks. */
   readonly windowMs: number;
   readonly archives?: true;
+  /** The number of erasures that the snapshot reflects. */
+  readonly erasures?: number;
 };
+
+/** Carries out a plan that t+1 members have computed and the manager has approved (docs/internals/protocol.md §15). */
+export type EraseCommand = { readonly kind: "erase"; readonly plan: Uint8Array };
 
 export type MasterCommand =
   | OpenEpochCommand
@@ -113,7 +118,8 @@ export type MasterCommand =
   | IdentifyCommand
   | AdmitCommand
   | MarkCommand
-  | HorizonCommand;
+  | HorizonCommand
+  | EraseCommand;
 
 /** One name for each request of the batch. */
 export const namesOf = ({ digest, manifest }: MasterChange): ChangeName[] =>
@@ -155,6 +161,8 @@ export function commandBytes(command: MasterCommand): number {
       return command.survivors.reduce((bytes, change) => bytes + changeBytes(change), 64 + command.voided.length * 96);
     case "openEpoch":
       return 128 + command.clusters.length * 16 + command.members.length * 24 + command.invalid.length * 96;
+    case "erase":
+      return 64 + command.plan.length;
     case "close":
       return 64;
     case "claimPrimary":

@@ -121,6 +121,9 @@ function slotBytes({ decisions }: SlotDecisions): number {
       case "epochOpened":
         bytes += 256 + decision.clusters.length * 16 + decision.invalid.length * 160;
         break;
+      case "erased":
+        bytes += 64 + decision.plan.length;
+        break;
       default:
         bytes += 256;
     }

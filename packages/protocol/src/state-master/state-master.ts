@@ -22,6 +22,7 @@ import { convertCore } from "./former-checkpoint.ts";
 import { PART_BYTES_MAX } from "./metadata/checkpoint-blocks.ts";
 import { applyCommand, describePlacement, digestMetadata } from "./metadata/metadata.ts";
 import { packMetadata, unpackMetadata } from "./metadata/metadata-checkpoint.ts";
+import { erasureRootsFrom } from "./metadata/metadata-erasure.ts";
 import { type Applied, createMetadataState, type PrimaryComponent } from "./metadata/metadata-state.ts";
 import { createPaxos, type Paxos, type PaxosEffect } from "./paxos/index.ts";
 import { ChecksumAudit } from "./primary/checksum-audit.ts";
@@ -177,6 +178,10 @@ class StateMasterCore implements StateMaster {
     return this.#context.state.retention?.horizon;
   }
 
+  erasureRoots(first: number) {
+    return erasureRootsFrom(this.#context.state, first);
+  }
+
   status(): StateMasterStatus {
     const { identity, isVoter, masters, truncatedThrough, snapshotBytes, snapshotProgress, lag } = this.#paxos;
     const progress = snapshotProgress && {
@@ -295,6 +300,13 @@ class StateMasterCore implements StateMaster {
       }
     } else if (message.kind === "follow") {
       subscribe(this.#followers, this.#parts, from, message, this);
+    } else if (message.kind === "askErasureRoots") {
+      const { first } = message;
+      this.#context.send("state-replica", from.server, {
+        kind: "erasureRoots",
+        first,
+        roots: this.erasureRoots(first),
+      });
     } else if (message.kind === "changeMasters") {
       if (from.component !== "configuration-manager") return;
       this.#consensus(this.#paxos.changeMasters(message.masters, { now, wall }));

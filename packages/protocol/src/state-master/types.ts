@@ -222,6 +222,8 @@ export interface StateMaster extends CheckpointedCore<StateMasterInput, StateMas
   readonly decidedThrough: Slot;
   /** Rows up to its slot may be deleted. */
   readonly horizon: Horizon | undefined;
+  /** The Merkle roots of this erasure and the following ones. */
+  erasureRoots(first: number): Digest[];
   /** The recent decisions, which the database may not have yet. */
   readonly stream: Pick<DecisionStream, "chunk">;
   placement(): PlacementEntry[];

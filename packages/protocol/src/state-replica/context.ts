@@ -14,6 +14,7 @@ import type { Reports } from "./answers/reports.ts";
 import type { ShadowTests } from "./answers/shadow.ts";
 import type { WaitingPromise } from "./decisions/promises.ts";
 import type { StreamState } from "./decisions/stream.ts";
+import type { Erasures } from "./erasure/erasures.ts";
 import type { HorizonKeeper } from "./horizon/horizon.ts";
 import type { SnapshotFiles } from "./horizon/snapshot-files.ts";
 import type { Joiner } from "./joining/joiner.ts";
@@ -74,6 +75,7 @@ export interface Replica {
   readonly transfer: Transfer;
   readonly scrub: Scrub;
   readonly horizon: HorizonKeeper;
+  readonly erasures: Erasures;
   readonly files: SnapshotFiles;
   readonly joiner: Joiner;
   readonly supplier: Supplier;

@@ -7,12 +7,14 @@
  *              refusal
  *
  * `reads/` serves fetches and the state explorer, `recovery/` handles restarts and state transfer, `scrub/` finds
- * and repairs disk corruption, `horizon/` replaces old history with a snapshot, and `joining/` starts a replica from one.
+ * and repairs disk corruption, `horizon/` replaces old history with a snapshot, `joining/` starts a replica from one, and
+ * `erasure/` removes single values from history.
  *
  * Input: changes from execution servers, queries from the regulator, the masters' decisions, and fetches. Output:
  * answers with checksums and verdicts, objects with their checksums, and journal records from which all of this is
  * recovered.
  */
+export * from "./erasure/jobs.ts";
 export * from "./horizon/snapshot-builder.ts";
 export {
   concernsGatherer,

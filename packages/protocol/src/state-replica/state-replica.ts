@@ -25,6 +25,7 @@ import { receiveFence } from "./decisions/fences.ts";
 import { sendChanges } from "./decisions/fetched-changes.ts";
 import { receivePromise } from "./decisions/promises.ts";
 import { follow, receiveChanges, receiveStream, retryFetch, StreamState } from "./decisions/stream.ts";
+import { Erasures } from "./erasure/erasures.ts";
 import { HorizonKeeper } from "./horizon/horizon.ts";
 import { SnapshotFiles } from "./horizon/snapshot-files.ts";
 import { hasIndexesOf, takeIndexInput, wantIndexes } from "./indexes/inputs.ts";
@@ -77,6 +78,7 @@ export interface StateReplica extends CheckpointedCore<StateReplicaInput, StateR
   readonly identity: string;
   readonly transfer: TransferView;
   readonly scrub: ScrubView;
+  readonly erasures: Readonly<Pick<Erasures, "done">>;
   /** Undefined if it holds all history. */
   readonly missingHistory: MissingHistory | undefined;
   /** History waits for the admission, unless a corrupt snapshot prevents that. */
@@ -149,6 +151,7 @@ export function createStateReplica(
     get scrub() {
       return replica.scrub.view(replica);
     },
+    erasures: replica.erasures,
     get missingHistory() {
       return missingHistory(replica);
     },
@@ -199,6 +202,7 @@ function compose(dependencies: StateReplicaDependencies, configuration: StateRep
     transfer: new Transfer(configuration.transferBytesPerSecond),
     scrub: new Scrub(),
     horizon: new HorizonKeeper(),
+    erasures: new Erasures(),
     files: new SnapshotFiles(),
     joiner: new Joiner(),
     supplier: new Supplier(),
@@ -277,6 +281,9 @@ function takeInput(replica: Replica, step: Step, input: StateReplicaInput): void
     case "viewWritten":
       replica.supplier.written(replica, step, input.slot, input.snapshot);
       return;
+    case "erasureEnded":
+      replica.erasures.ended(replica, step, input.token, input.result);
+      return;
     case "swept":
       replica.scrub.heard(replica, step, input.sweep, input.news);
   }
@@ -311,10 +318,12 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   fetchChanges: sendChanges,
   changes: (replica, step, from, message) => receiveChanges(replica, step, from, message.batches),
   parents: (replica, _step, from, message) => replica.scrub.repairs.offerParents(from, message),
-  takeSnapshot: (replica, step, from, { slot, forJoin }) =>
+  takeSnapshot: (replica, step, from, { slot, forJoin, erasures = 0 }) =>
     forJoin
       ? replica.supplier.asked(replica, step, from, slot, forJoin)
-      : replica.horizon.take(replica, step, from, slot),
+      : replica.horizon.take(replica, step, from, slot, erasures),
+  planErasure: (replica, step, from, message) => replica.erasures.plan(replica, step, from, message),
+  erasureRoots: ({ erasures }, _step, _from, message) => erasures.takeRoots(message),
   fetchSnapshotBytes: (replica, step, from, message) => replica.files.serve(step, from, message),
   snapshotBytes: ({ horizon, joiner }, step, from, message) => {
     horizon.received(step, from, message);
@@ -363,6 +372,7 @@ function runTimers(replica: Replica, step: Step): void {
   replica.reports.flush(replica, step);
   replica.joiner.run(replica, step);
   replica.supplier.run(replica, step);
+  replica.erasures.run(replica, step);
   replica.horizon.run(replica, step);
   replica.scrub.run(replica, step);
   replica.damage.run(replica, step);
@@ -377,6 +387,7 @@ function earliest(replica: Replica): number {
     stream.wakeAt,
     scrub.wakeAt,
     horizon.wakeAt,
+    replica.erasures.wakeAt,
     joiner.wakeAt,
     supplier.wakeAt,
     damage.wakeAt,

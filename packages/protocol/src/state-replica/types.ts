@@ -31,6 +31,7 @@ import type {
   RecordNumber,
 } from "../core.ts";
 import type { RowStore } from "../store/row-store.ts";
+import type { ErasureJob, ErasureResult } from "./erasure/jobs.ts";
 import type { BuildPlan, BuildResult } from "./horizon/snapshot-builder.ts";
 import type { StateSnapshotPlan } from "./joining/state-snapshot.ts";
 import type { AccessLog } from "./reads/accesses.ts";
@@ -119,6 +120,8 @@ export type StateReplicaDurable =
   | ({ readonly kind: "fetched" } & JournalledBatch)
   /** Applied decisions, which label the member's changes. `superseded`: survivors named there that it skipped. */
   | { readonly kind: "applied"; readonly slot: SlotDecisions; readonly superseded?: readonly Digest[] }
+  /** The erasures up to this number are finished, and no later one is. */
+  | { readonly kind: "erased"; readonly number: number }
   | { readonly kind: "promise"; readonly epoch: Epoch; readonly clusters: readonly ClusterRange[] }
   | { readonly kind: "fence"; readonly requestId: RequestId; readonly home: ObjectClusterNumber };
 
@@ -132,6 +135,7 @@ export type StateReplicaInput =
   | (Instant & MastersInput)
   /** A result from a scrub's reader. */
   | (Instant & { readonly kind: "swept"; readonly sweep: number; readonly news: SweepEvent })
+  | (Instant & { readonly kind: "erasureEnded"; readonly token: number; readonly result: ErasureResult })
   | (Instant & SnapshotInput)
   | (Instant & IndexInput);
 
@@ -165,7 +169,7 @@ export type SnapshotInput =
   /** Answers an effect with a token: the bytes read, no bytes after a write, or undefined after a failure. */
   | { readonly kind: "snapshotDone"; readonly token: number; readonly bytes: Uint8Array | undefined };
 
-/** A replica has at most one snapshot file for each slot. */
+/** A replica has at most one snapshot file for each slot. An erasure writes another (`fileOfSnapshot`). */
 export type SnapshotEffect =
   | { readonly kind: "buildSnapshot"; readonly plan: BuildPlan }
   /** Write the view of this slot to a snapshot file (`state-snapshot.ts`), which need not survive the process. */
@@ -194,6 +198,13 @@ export interface SweepEffect {
   readonly order: SweepOrder;
 }
 
+/** Starts once the journal is durable, and cancels a running plan. A rewrite first closes the segment, and removes undecided snapshots. */
+export interface ErasureEffect {
+  readonly kind: "erasureJob";
+  readonly token: number;
+  readonly job: ErasureJob;
+}
+
 export type StateReplicaEffect =
   | CommonEffect<StateReplicaDurable>
   | CheckpointedEffect<StateReplicaDurable>
@@ -201,4 +212,5 @@ export type StateReplicaEffect =
   | DeriveEffect
   | SweepEffect
   | ListKeysEffect
+  | ErasureEffect
   | SnapshotEffect;

@@ -44,6 +44,8 @@ export interface SmallState {
   readonly resends: ReturnType<RegulatorState["logs"]["resends"]["export"]>;
   readonly learning: SavedLessons;
   readonly seeds: SeedGeneration;
+  /** Absent until the first erasure. */
+  readonly erased?: ReturnType<RegulatorState["logs"]["erased"]["export"]>;
 }
 
 /**
@@ -85,6 +87,7 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
     laterRuns: logs.laterRuns.all(),
     resends: logs.resends.export(),
     seeds: logs.seeds,
+    ...(logs.erased.number > 0 && { erased: logs.erased.export() }),
   };
   const smallJson = jsonWith(small, { quarantine: quarantine.json(), learning: saveLessons(regulator.learning) });
   const smallBytes = smallJson.reduce((sum, { length }) => sum + length, 0);
@@ -136,6 +139,7 @@ export function restoreCheckpoint(
   regulator.attribution.quarantine.restore(small.quarantine);
   regulator.logs.facts.restoreAll(small.facts);
   logs.seeds = small.seeds;
+  if (small.erased) logs.erased.restore(small.erased);
   logs.restoreInvalid(small.unqualified);
   for (const entry of small.held) logs.restoreHeld(entry);
   for (const { record, attempt } of readEntries<Pending>(reader)) {

@@ -120,3 +120,8 @@ export interface Refusal extends Omit<ProblemOptions, "requestId"> {
   /** What L1 records instead of `detail`. The client does not get it. */
   readonly logged?: string;
 }
+
+const ERASED = "The request was carried out. Its reply has been erased since, and it is not executed again.";
+
+export const expiredResponse = (requestId: RequestId, isErased: boolean): ReturnType<typeof problemResponse> =>
+  problemResponse("key-expired", { requestId, ...(isErased && { detail: ERASED }) });

@@ -96,6 +96,9 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
     case "requestsErased":
       takeErasure(regulator, record);
       return;
+    case "repliesErased":
+      logs.eraseReplies(record);
+      return;
     case "signatureRevoked":
       quarantine.revoke(record.signature);
       return;

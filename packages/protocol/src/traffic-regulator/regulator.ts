@@ -141,6 +141,9 @@ export function createTrafficRegulator(
     get erasures() {
       return regulator.logs.erasures;
     },
+    get lastErasure() {
+      return regulator.logs.erased.number;
+    },
     get clientReplies() {
       return regulator.logs.clientReplies;
     },

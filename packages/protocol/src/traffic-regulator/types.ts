@@ -2,6 +2,7 @@
  * The inputs, effects, journal records and dependencies of the traffic regulator's core. The rules are in
  * docs/internals/protocol.md §3, §5, §6 and §7.
  */
+import { type RepliesErasedRecord } from "./logs/erased-replies.ts";
 import type {
   Diagnosis,
   Digest,
@@ -291,6 +292,7 @@ export type RegulatorRecord =
   /** The retention horizon has moved: inputs and replies from before this time are dropped. */
   | { readonly kind: "erased"; readonly before: number; readonly seeds?: SeedGeneration }
   | ({ readonly kind: "requestsErased" } & ErasedRequests)
+  | RepliesErasedRecord
   | { readonly kind: "signatureRevoked"; readonly signature: string }
   /** The application was at fault, so this quarantined request no longer counts against its sender. */
   | { readonly kind: "cleared"; readonly requestId: RequestId }
@@ -397,6 +399,8 @@ export interface TrafficRegulator
   clientOf(credentialDigest: string): string | undefined;
   isBlocked(who: { readonly principal?: string; readonly address?: string }): boolean;
   placement(): readonly DomainRecord[];
-  /** Counts the times that old requests were dropped for the retention horizon. Its host then replaces its checkpoints. */
+  /** Counts the times that it has dropped inputs or replies. Its host then replaces its checkpoints. */
   readonly erasures: number;
+  /** The number of the last erasure that it has applied. */
+  readonly lastErasure: number;
 }

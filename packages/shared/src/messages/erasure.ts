@@ -96,7 +96,7 @@ export type ErasurePlannedMessage = {
   readonly plan: Uint8Array;
 };
 
-/** Replica → masters, and a query of the manager: what proves the batches of this erasure and the following ones. */
+/** Replica → masters: what proves the batches of this erasure and the following ones. */
 export type AskErasureRootsMessage = { readonly kind: "askErasureRoots"; readonly first: number };
 
 export type ErasureRootsMessage = {

@@ -13,6 +13,8 @@ export const LISTED_OBJECTS_MAX = 4_096;
 export type HistoryQuestion =
   /** Answered with {@link HistoryBounds}. */
   | { readonly kind: "historyBounds"; readonly time?: number }
+  /** Answered with {@link HistoryBounds} and the `roots` of this erasure and the following ones. */
+  | { readonly kind: "erasureRoots"; readonly first: number }
   /** Answered with {@link HistoryOrder}. */
   | { readonly kind: "historyOrder"; readonly after: Slot }
   /** Answered with {@link VersionsAt}: the state before change `index` of the slot. */

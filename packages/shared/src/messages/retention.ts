@@ -17,12 +17,37 @@ export interface SnapshotName {
   readonly digest: Digest;
   readonly bytes: number;
   readonly manifestBytes: number;
+  /** The last erasure that has rewritten it. */
+  readonly erasure?: number;
 }
+
+/** Above every slot. */
+const REWRITTEN_FILES = 1e15;
+
+type SnapshotFile = Pick<SnapshotName, "slot"> & { readonly erasure?: number | undefined };
+
+/** The number that stands for a snapshot's slot wherever its file is meant. A rewritten snapshot is another file. */
+export const fileOfSnapshot = ({ slot, erasure }: SnapshotFile): number => (erasure ? REWRITTEN_FILES + erasure : slot);
+
+/** Whether the file is an older snapshot than this one, or the same before an erasure. */
+export function isReplacedFile(file: number, base: SnapshotFile): boolean {
+  if (file === fileOfSnapshot(base)) return false;
+  return file > REWRITTEN_FILES ? !base.erasure || file < fileOfSnapshot(base) : file <= base.slot;
+}
+
+/** Whether the file is a snapshot of a later slot, which has not become the horizon. */
+export const isUndecidedFile = (file: number, base: SnapshotFile | undefined): boolean =>
+  file > (base?.slot ?? 0) && file < REWRITTEN_FILES;
+
+export const isLaterSnapshot = (one: SnapshotFile, other: SnapshotFile | undefined): boolean =>
+  one.slot > (other?.slot ?? 0) || (one.slot === other?.slot && (one.erasure ?? 0) > (other.erasure ?? 0));
 
 /** History up to and including this slot is replaced by the snapshot. */
 export interface Horizon extends Mark, SnapshotName {
   /** Replicas set their old segments aside for archiving instead of deleting them. */
   readonly archives?: true;
+  /** The number of erasures that were decided up to its slot. */
+  readonly erasedBefore?: number;
 }
 
 /** Manager → masters. Without `markAfter` and `horizon` it only asks for the status. */
@@ -56,12 +81,15 @@ export type TakeSnapshotMessage = {
   readonly slot: Slot;
   /** It is for a new replica, and the slot is no mark but the last before an epoch. `ask` starts no work. */
   readonly forJoin?: "ask" | "write";
+  /** The number of erasures that the snapshot must reflect. */
+  readonly erasures?: number;
 };
 
 /** Member → masters: this snapshot is durable in the journal with this identity. */
 export type SnapshotTakenMessage = SnapshotName & {
   readonly kind: "snapshotTaken";
   readonly identity: string;
+  readonly erasures?: number;
   /** Answers `forJoin`. Unless it is `done`, only the slot has a meaning. */
   readonly forJoin?: (typeof JOIN_SNAPSHOT_STATES)[number];
 };

@@ -1,5 +1,5 @@
 /** What a state master receives. */
-import { type ErasureMessage } from "./erasure.ts";
+import type { AskErasureRootsMessage, ErasureMessage, ErasurePlannedMessage } from "./erasure.ts";
 import type { NotPassed } from "../change.ts";
 import type { ChangeName, ClusterRange } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
@@ -225,6 +225,8 @@ export type ToStateMaster =
   | DamageMessage
   | RetentionMessage
   | ErasureMessage
+  | ErasurePlannedMessage
+  | AskErasureRootsMessage
   | SnapshotTakenMessage
   | RequestEpochMessage
   | CloseMessage

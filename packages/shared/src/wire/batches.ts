@@ -14,6 +14,7 @@ import { ByteReader, ByteWriter, copyOf } from "../encoding/bytes.ts";
 import type { ServerName } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import {
+  readDigest,
   readFlag,
   readLink,
   readReference,
@@ -27,6 +28,8 @@ import { isLegacy, LEGACY_TAG, readLegacyRecord, writeLegacyRecord } from "./leg
 import { readEntries, readRequest, readTerms, writeEntries, writeRequest, writeTerms } from "./tickets.ts";
 
 const BATCH_TAG = 1;
+const ERASED_TAG = 2;
+const PROOF_MAX = 32;
 const NO_ENTRIES: Ticket["entries"] = Object.freeze({});
 
 /** A batch is hashed, journalled and sent to several members, but encoded once or not at all. */
@@ -68,6 +71,11 @@ export function encodeBatch(batch: Batch): Uint8Array {
   if (known) return known;
   const [first] = batch;
   const writer = new ByteWriter(batch.reduce((size, record) => size + sizeOfEntry(record), 256) * 2);
+  if (first.erasure) {
+    const { content, number, proof } = first.erasure;
+    writer.u8(ERASED_TAG).digest(content).integer(number);
+    writer.list(proof, (digest) => writer.digest(digest));
+  }
   if (isLegacy(first)) writeLegacyRecord(writer.u8(LEGACY_TAG), first);
   else {
     writeTerms(writer.u8(BATCH_TAG), first.ticket.body).integer(first.serial);
@@ -108,7 +116,19 @@ export const writeStoredBatch = (writer: ByteWriter, batch: Batch): ByteWriter =
 export const readStoredBatch = (reader: ByteReader): Batch => decodeStoredBatch(reader.bytes());
 
 /** The inverse of {@link encodeBatch}. */
-export function decodeStoredBatch(bytes: Uint8Array): Batch {
+export const decodeStoredBatch = (bytes: Uint8Array): Batch =>
+  bytes[0] === ERASED_TAG ? decodeErased(bytes) : decodeUnerased(bytes);
+
+function decodeErased(bytes: Uint8Array): Batch {
+  const reader = new ByteReader(bytes);
+  reader.u8();
+  const [content, number] = [readDigest(reader), reader.integer()];
+  const proof = reader.list(() => readDigest(reader), PROOF_MAX);
+  const [first, ...others] = decodeUnerased(bytes.subarray(reader.offset));
+  return [{ ...first, erasure: { content, number, proof } }, ...others];
+}
+
+function decodeUnerased(bytes: Uint8Array): Batch {
   if (bytes[0] !== LEGACY_TAG) return decodeBatch(bytes, () => NO_ENTRIES);
   const legacy = new ByteReader(bytes.subarray(1));
   const record = readLegacyRecord(legacy);

@@ -129,6 +129,7 @@ const description = object({
   requestId: digest,
   executionServer: name,
   record: optional(integer),
+  erasedAt: optional(integer),
   end: optional(end),
 });
 const soughtVersion: Shape = (value) =>
@@ -248,7 +249,10 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     bytes: integer,
     manifestBytes: integer,
     forJoin: optional(oneOf(...JOIN_SNAPSHOT_STATES)),
+    erasures: optional(integer),
   }),
+  erasurePlanned: object({ name, identity: name, plan: (value) => value instanceof Uint8Array }),
+  askErasureRoots: object({ first: integer }),
   // To state replicas.
   fetchChanges: object({ digests, requestIds: digests, parentsOf: optional(digest) }),
   parents: object({ digest, parents: listOf(orNull(digest), PARENTS_MAX) }),

@@ -15,7 +15,7 @@
  * may have dropped data and a second one would then report success. For the same reason, the next start rewrites the
  * last segment before it relies on a sync.
  *
- * The journal does not interpret records, and deletes them only when its owner calls `cutBefore`.
+ * The journal does not interpret records, and deletes them only when its owner calls `cutBefore` or `rewrite`.
  */
 
 import {
@@ -34,6 +34,7 @@ import { type JournalDisk, realDisk } from "./disk.ts";
 import { checkedSegmentBytes, type JournalOptions, type JournalStatistics } from "./options.ts";
 import { RecordReader } from "./record-reader.ts";
 import { type OpenSegment, readRecordsFrom, recoverJournal } from "./recovery.ts";
+import type { Replacements } from "./rewrite.ts";
 import type { SegmentCatalogue } from "./segments/segment-catalogue.ts";
 import { SegmentFiles } from "./segments/segment-files.ts";
 import type { SegmentClosing } from "./segments/segment-scan.ts";
@@ -290,6 +291,18 @@ export class Journal {
   /** The next record starts a new segment, so that `cutBefore` can remove all earlier ones. */
   endSegment(): void {
     this.#staging.endSegment();
+  }
+
+  /** Resolves once the records below `number` are durable in closed segments. */
+  async closeBefore(number: number): Promise<void> {
+    if (this.#closed) throw new Error("the journal is closed");
+    if (number > (this.#catalogue.entries.at(-1)?.header.firstRecord ?? 0)) this.#staging.rollOver();
+    await this.#writer.whenOpen(this.#staging.segmentNumber);
+  }
+
+  /** Replaces records of one closed segment (`rewriteSegment`). Rejects with JournalDamagedError and system errors. */
+  rewrite(records: Replacements): Promise<void> {
+    return this.#upkeep.rewrite(records);
   }
 
   /** Removes the checkpoints that cover no more than the records below `number`. */

@@ -77,6 +77,12 @@ export class RecordReader {
     this.#archives.delete(segmentNumber);
   }
 
+  /** Like {@link forget}, for a closed segment whose records have moved. */
+  forgetOffsets(segmentNumber: number): void {
+    this.forget(segmentNumber);
+    this.#offsets.delete(segmentNumber);
+  }
+
   /** Reads a written record. Throws JournalDamagedError, or RangeError if it does not exist or was truncated. */
   async read(record: number): Promise<ReadRecord> {
     const entry = this.#catalogue.find(record);

@@ -1,10 +1,11 @@
 /**
  * The files that retention adds to a replica's journal folder (docs/operate/storage.md):
  *
- *   <slot>.snapshot            the state as of a slot
+ *   <slot>.snapshot            the state as of a slot; after an erasure it has a number above all slots
  *   horizon.json               names the snapshot that the journal continues from, and the first record it still needs
  *   <segment file>.dropped     a segment from before the horizon that waits to be archived
  */
+import { fileOfSnapshot } from "@redoubt/shared";
 import { hash } from "node:crypto";
 import { constants } from "node:fs";
 import { open, readdir, readFile, rm } from "node:fs/promises";
@@ -24,7 +25,13 @@ export const snapshotFileName = (slot: number): string => `${String(slot).padSta
 const count = z.number().int().min(0);
 const baseSchema = z.looseObject({
   from: count,
-  horizon: z.looseObject({ slot: count, digest: z.string(), bytes: count, manifestBytes: count }),
+  horizon: z.looseObject({
+    slot: count,
+    digest: z.string(),
+    bytes: count,
+    manifestBytes: count,
+    erasure: count.optional(),
+  }),
 });
 const fileSchema = z.object({ checksum: z.string(), base: z.unknown() });
 
@@ -97,8 +104,8 @@ export class SnapshotFolder {
     await realDisk.syncDirectory(this.#directory);
   }
 
-  async commit(base: { readonly horizon: { readonly slot: number } }): Promise<void> {
-    await this.sync(base.horizon.slot);
+  async commit(base: { readonly horizon: Parameters<typeof fileOfSnapshot>[0] }): Promise<void> {
+    await this.sync(fileOfSnapshot(base.horizon));
     await publishFile(realDisk, this.#directory, HORIZON_FILE, [encodeHorizonFile(base)]);
   }
 
@@ -106,9 +113,10 @@ export class SnapshotFolder {
     await rm(this.#pathOf(slot), { force: true });
   }
 
-  async removeSnapshotsBefore(slot: number): Promise<void> {
-    for (const name of await readdir(this.#directory))
-      if (Number(SNAPSHOT_FILE.exec(name)?.[1] ?? slot) < slot) await rm(join(this.#directory, name), { force: true });
+  async removeSnapshots(isObsolete: (file: number) => boolean): Promise<void> {
+    const files = (await readdir(this.#directory)).flatMap((name) => SNAPSHOT_FILE.exec(name)?.[1] ?? []).map(Number);
+    for (const file of files.filter(isObsolete)) await this.remove(file);
+    await realDisk.syncDirectory(this.#directory);
   }
 
   /** The names of the segments that wait to be archived, oldest first. */

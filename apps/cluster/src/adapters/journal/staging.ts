@@ -163,6 +163,14 @@ export class Staging {
     this.#isEnding = this.#records > this.#segment.firstRecord;
   }
 
+  /** Starts the next segment without waiting for a record. The current one must not be empty. */
+  rollOver(): void {
+    this.#startSegment();
+    this.#startBlock(0);
+    this.#batch.lastNumber = this.#records - 1;
+    this.#batch.hasWritten = true;
+  }
+
   /** Hands the filled batch over and starts an empty one. */
   take(): Batch {
     const batch = this.#batch;

@@ -1,5 +1,5 @@
 /**
- * Maintenance of a journal's closed segments: repairing records, compressing old segments and truncating the start. One
+ * Maintenance of a journal's closed segments: repairing and replacing records, compressing old segments and truncating the start. One
  * task runs at a time. Maintenance and appends never wait for each other.
  */
 import { join } from "node:path";
@@ -7,6 +7,7 @@ import { archiveSegment, findDue, type RetentionOptions } from "./archiver.ts";
 import type { JournalDisk } from "./disk.ts";
 import type { RecordReader } from "./record-reader.ts";
 import { RepairCandidates, repairRecord } from "./repair.ts";
+import { type Replacements, rewriteSegment } from "./rewrite.ts";
 import type { SegmentCatalogue } from "./segments/segment-catalogue.ts";
 import { fileNameOf, JournalDamagedError } from "./segments/segment-load.ts";
 import type { SegmentClosing } from "./segments/segment-scan.ts";
@@ -64,6 +65,22 @@ export class Upkeep {
       if (this.#damaged.delete(segmentNumber)) this.archive();
       const written = await reader.read(record).catch(() => undefined);
       return written !== undefined && Buffer.compare(written.payload, payload) === 0;
+    });
+  }
+
+  /** See `rewriteSegment`. */
+  rewrite(records: Replacements): Promise<void> {
+    return this.inTurn(async () => {
+      const { disk, directory, catalogue, reader, openSegment } = this.#parts;
+      const entry = catalogue.find(records.keys().next().value ?? -1);
+      const closing = entry && catalogue.closingOf(entry);
+      if (this.#closed || !entry || !closing || entry.header.segmentNumber >= openSegment())
+        throw new RangeError("the records are not in a closed segment");
+      const { segmentNumber } = entry.header;
+      await rewriteSegment(disk, directory(), { entry, closing }, records).finally(() =>
+        reader.forgetOffsets(segmentNumber),
+      );
+      if (this.#damaged.delete(segmentNumber)) this.archive();
     });
   }
 

@@ -135,7 +135,7 @@ export class JournalWriter {
 
   /** Lets the rest of this turn of the event loop join the batch. */
   #schedule(): void {
-    if (this.#scheduled || this.#writing || this.#staging.batch.records === 0) return;
+    if (this.#scheduled || this.#writing || this.#staging.batch.blocks.length === 0) return;
     // During a sync, records that need a sync wait for it to finish, so that they share the next one.
     if (this.#syncing && !this.#staging.batch.hasWritten) return;
     this.#scheduled = true;
@@ -146,7 +146,7 @@ export class JournalWriter {
   }
 
   #pump(): void {
-    if (this.#writing || this.#failure !== undefined || this.#staging.batch.records === 0) return;
+    if (this.#writing || this.#failure !== undefined || this.#staging.batch.blocks.length === 0) return;
     if (this.#syncing && !this.#staging.batch.hasWritten) return;
     this.#writing = true;
     const batch = this.#staging.take();
@@ -288,6 +288,15 @@ export class JournalWriter {
     }
   }
 
+  /** Resolves when this segment is on disk, and all earlier ones are durable. Rejects with the journal's failure. */
+  async whenOpen(segmentNumber: number): Promise<void> {
+    this.#schedule();
+    while (this.#files.segmentNumber < segmentNumber) {
+      if (this.#failure !== undefined) throw this.#failure;
+      await new Promise<void>((wake) => this.#waiters.push(wake));
+    }
+  }
+
   /** Forces a sync if needed, and resolves when the record is durable. Rejects with the journal's failure. */
   async whenSynced(record: number): Promise<void> {
     await this.whenWritten(record);
@@ -306,7 +315,12 @@ export class JournalWriter {
     this.#closed = true;
     clearTimeout(this.#flushTimer);
     this.#endPause?.();
-    const isBusy = () => this.#unwrittenBytes > 0 || this.#unsyncedBytes > 0 || this.#writing || this.#syncing;
+    const isBusy = () =>
+      this.#staging.batch.blocks.length > 0 ||
+      this.#unwrittenBytes > 0 ||
+      this.#unsyncedBytes > 0 ||
+      this.#writing ||
+      this.#syncing;
     while (isBusy() && this.#failure === undefined) {
       if (this.#unwrittenBytes === 0 && !this.#syncing) this.#startSync();
       await new Promise<void>((wake) => this.#waiters.push(wake));

@@ -59,6 +59,8 @@ async function answer(
   const store = opened();
   if (about.kind === "placement") return openingTimes.addTo(store, core.placement()).catch(() => core.placement());
   if (about.kind === "historyBounds") return historyBounds({ core, store }, about.time);
+  if (about.kind === "erasureRoots")
+    return { ...(await historyBounds({ core, store }, undefined)), roots: core.erasureRoots(about.first) };
   if (about.kind === "historyOrder") return historyOrder({ core, store }, about.after);
   if (about.kind === "versionsAt") return versionsAt({ core, store }, about);
   if (!store) return { error: "this master's database is unavailable" };

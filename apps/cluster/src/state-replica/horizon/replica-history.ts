@@ -1,4 +1,5 @@
 /** Performs the core's work on snapshot files, and drops the journal's segments from before the horizon. */
+import { fileOfSnapshot, isReplacedFile } from "@redoubt/shared";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import {
@@ -54,6 +55,8 @@ export class ReplicaHistory {
   #progress: { done: number; readonly total: number } | undefined;
   #unarchived = 0;
   #hasFailed = false;
+  /** False from the failure to remove old history until the next success, such as at a restart. */
+  hasDropped = true;
   #markSlot = 0;
   /** Of the last snapshot that was begun. */
   #snapshotSlot = 0;
@@ -96,11 +99,15 @@ export class ReplicaHistory {
   async *#startInputs(base: JournalBase, hasCheckpoint: boolean): AsyncGenerator<SnapshotInput> {
     const { horizon } = base;
     const { offset, length } = manifestRangeOf(horizon);
-    const manifest = await this.#folder.read(horizon.slot, offset, length);
+    const manifest = await this.#folder.read(fileOfSnapshot(horizon), offset, length);
     yield { kind: "based", base, manifest };
     const parts = hasCheckpoint ? [] : (openManifest(this.#parts.hasher, horizon, manifest)?.parts ?? []);
     for (const [index, part] of parts.entries())
-      yield { kind: "basePart", index, bytes: await this.#folder.read(horizon.slot, part.offset, part.length) };
+      yield {
+        kind: "basePart",
+        index,
+        bytes: await this.#folder.read(fileOfSnapshot(horizon), part.offset, part.length),
+      };
   }
 
   perform(effect: Exclude<SnapshotEffect, { readonly kind: "snapshotLoaded" }>): void {
@@ -135,6 +142,11 @@ export class ReplicaHistory {
       );
       input({ kind: "snapshotDone", token: effect.token, bytes });
     }
+  }
+
+  /** Resolves when the work on files that has begun so far has ended. */
+  async whenIdle(): Promise<void> {
+    await Promise.all(this.#working);
   }
 
   async #remove(slot: number): Promise<void> {
@@ -176,11 +188,13 @@ export class ReplicaHistory {
   }
 
   async #drop({ from, horizon }: JournalBase): Promise<void> {
+    this.hasDropped = false;
     await this.#parts.journal.cutBefore(from, horizon.archives && DROPPED_SUFFIX);
-    await this.#folder.removeSnapshotsBefore(horizon.slot);
+    await this.#folder.removeSnapshots((file) => isReplacedFile(file, horizon));
     if (!horizon.archives) await this.#folder.removeDropped();
     this.#unarchived = (await this.#folder.dropped()).length;
     this.#hasFailed = false;
+    this.hasDropped = true;
     this.#parts.log.info({ slot: horizon.slot, firstRecord: from }, "the journal continues from a snapshot");
   }
 
@@ -259,6 +273,6 @@ export class ReplicaHistory {
     this.#thread = undefined;
     await thread?.terminate();
     await this.#parts.supplied?.close();
-    await Promise.all(this.#working);
+    await this.whenIdle();
   }
 }

@@ -1,4 +1,5 @@
 /** The thread that writes one snapshot. `buildSnapshot` does the computing; this file handles the disk. */
+import { fileOfSnapshot } from "@redoubt/shared";
 import { parentPort, workerData } from "node:worker_threads";
 import { type BuildPlan, type BuildResult, buildSnapshot } from "@redoubt/protocol";
 import { type JournalExtent, realDisk, SnapshotFolder, StretchReader } from "../../adapters/journal/index.ts";
@@ -40,7 +41,7 @@ async function build({ plan, extent }: BuildOrder, rows: DiskStore): Promise<Bui
       next = building.next(stretch);
       report({ kind: "recordsRead", first: stretch.first, next: Math.min(stretch.next, plan.through) });
     } else if (step.kind === "read") {
-      next = building.next(await folder.read(plan.snapshot?.slot ?? 0, step.offset, step.length));
+      next = building.next(await folder.read(fileOfSnapshot(plan.snapshot ?? { slot: 0 }), step.offset, step.length));
       report({ kind: "snapshotRead", bytes: step.length });
     } else {
       await folder.write(plan.slot, step.offset, step.bytes);

@@ -105,7 +105,8 @@ async function open(order: GatherOrder, send: (effect: SendEffect) => void) {
     send,
     perform(effect) {
       if (effect.kind === "snapshotLoaded") confidential.loaded(effect.versions);
-      else if (effect.kind === "listKeys") throw new Error("a gatherer keeps no indexes");
+      else if (effect.kind === "listKeys" || effect.kind === "erasureJob")
+        throw new Error("a gatherer only copies history");
       else if (effect.kind !== "test" && effect.kind !== "derive" && effect.kind !== "sweep") history.perform(effect);
     },
     isInternal: ({ kind }) => kind === "snapshotLoaded",

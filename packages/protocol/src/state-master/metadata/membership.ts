@@ -7,7 +7,7 @@
  * and picks a new epoch's members; `membership-keeper.ts` decides when to propose those commands.
  */
 import type { ObjectClusterNumber, ServerName } from "@redoubt/shared";
-import { replicationDegree } from "../../quorum.ts";
+import { replicationDegree, weakQuorum } from "../../quorum.ts";
 import type { AdmitCommand, IdentifyCommand } from "../commands.ts";
 import { clusterRecord, type EpochTerms, type MetadataState } from "./metadata-state.ts";
 
@@ -89,6 +89,20 @@ export function isOfMember(state: MetadataState, server: ServerName, identity: s
   const known = state.standings.get(server);
   return !known || (known.state !== "lost" && (identity === undefined || known.identity === identity));
 }
+
+const settledEpochs = ({ clusters }: MetadataState): EpochTerms[] => [
+  ...new Set(clusters.map(({ settled }) => settled)),
+];
+
+export const settledMembers = (state: MetadataState): ServerName[] => [
+  ...new Set(settledEpochs(state).flatMap(({ members }) => members)),
+];
+
+/** True if t+1 members of every current epoch say so, and thus a correct one. */
+export const isVouchedFor = (state: MetadataState, says: (member: ServerName) => boolean): boolean =>
+  settledEpochs(state).every(
+    ({ members, faultsTolerated }) => members.filter(says).length >= weakQuorum(faultsTolerated),
+  );
 
 /**
  * True if a silent member of the ending epoch counts as faulty: its journal is lost, or it is being replaced in a group

@@ -1,6 +1,7 @@
 /** Effect of the commands `mark` and `horizon` (docs/internals/protocol.md §11). */
 import type { Mark, Resumption, RetentionStatus, ServerName, Slot, SnapshotName } from "@redoubt/shared";
 import type { HorizonCommand, MarkCommand } from "../commands.ts";
+import { erasureCount } from "./metadata-erasure.ts";
 import type { Applied, MetadataState } from "./metadata-state.ts";
 
 /** Marks accumulate while the horizon is held back. Beyond this number they are thinned out. */
@@ -65,18 +66,22 @@ export const hasEndedEpochsThrough = ({ clusters }: MetadataState, slot: Slot): 
 
 /** The masters forget outcomes first, so they never refuse a batch for an ID that the members no longer know. */
 export function applyHorizon(state: MetadataState, command: HorizonCommand, applied: Applied): void {
-  const { snapshot, windowMs, archives } = command;
+  const { snapshot, windowMs, archives, erasures = 0 } = command;
   const { retention } = state;
   const mark = retention?.marks.find(({ slot }) => slot === snapshot.slot);
   if (!retention || !mark) return;
+  // A snapshot from before an erasure would bring its values back.
+  if (erasures !== erasureCount(state)) return;
   if (!isBeyondWindow(state, mark, windowMs) || !hasEndedEpochsThrough(state, mark.slot)) return;
   state.outcomes.keepNewest(retention.outcomes - mark.outcomes);
   retention.marks = retention.marks.filter(({ slot }) => slot > mark.slot);
+  const erasedBefore = state.erasures?.slots.filter((slot) => slot <= mark.slot).length;
   retention.horizon = {
     ...snapshot,
     at: mark.at,
     admittedThrough: mark.admittedThrough,
     ...(archives && { archives }),
+    ...(erasedBefore && { erasedBefore }),
   };
   applied.decisions.push({ kind: "horizon", horizon: retention.horizon });
 }

@@ -9,6 +9,7 @@
 import {
   type ChangeName,
   type ClusterRange,
+  type DecidedErasure,
   type Decision,
   type Digest,
   type Epoch,
@@ -88,6 +89,15 @@ export interface MetadataState {
   shortcut?: ShortcutState;
   /** Absent until the first mark. */
   retention?: RetentionState;
+  /** Absent until the first erasure. */
+  erasures?: ErasureState;
+}
+
+export interface ErasureState {
+  /** The Merkle root of each erasure, in order. */
+  readonly roots: Digest[];
+  readonly slots: Slot[];
+  last: DecidedErasure;
 }
 
 export interface ShortcutState {

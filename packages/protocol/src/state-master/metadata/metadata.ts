@@ -8,6 +8,7 @@ import { type MasterCommand, toMasterChange } from "../commands.ts";
 import type { PlacementEntry } from "../types.ts";
 import { applyAdmit, applyIdentify } from "./membership.ts";
 import { applyOpenEpoch, applySettle } from "./metadata-epochs.ts";
+import { applyErase } from "./metadata-erasure.ts";
 import { applyHorizon, applyMark, countOutcomes } from "./metadata-horizon.ts";
 import { applyClaimPrimary, applyClose, applyVerify } from "./metadata-outcomes.ts";
 import type { Applied, ClusterRecord, EpochTerms, MetadataState } from "./metadata-state.ts";
@@ -48,6 +49,9 @@ function applyOne(state: MetadataState, command: MasterCommand, slot: Slot, appl
       break;
     case "horizon":
       applyHorizon(state, command, applied);
+      break;
+    case "erase":
+      applyErase(state, command, slot, applied);
       break;
     default:
       unreachable(command);

@@ -3,9 +3,9 @@
  * ends the epochs that began before the mark, and proposes the horizon once t+1 members report the same snapshot.
  */
 import type { RetentionMessage, ServerName, Slot, SnapshotName, SnapshotTakenMessage } from "@redoubt/shared";
-import { weakQuorum } from "../../quorum.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
-import { isOfMember } from "../metadata/membership.ts";
+import { isOfMember, isVouchedFor, settledMembers } from "../metadata/membership.ts";
+import { erasureCount } from "../metadata/metadata-erasure.ts";
 import {
   describeRetention,
   hasEndedEpochsThrough,
@@ -13,11 +13,10 @@ import {
   isSameSnapshot,
   newestMarkOf,
 } from "../metadata/metadata-horizon.ts";
-import type { EpochTerms } from "../metadata/metadata-state.ts";
 import type { EpochRequests } from "./epoch-requests.ts";
 
 /** An incident may have opened since, so a command that the manager has not repeated for this long is not acted on. */
-const COMMAND_LAPSES_MS = 10_000;
+export const COMMAND_LAPSES_MS = 10_000;
 const ASK_AGAIN_MS = 200;
 /** Proposed in place of the window once that has passed by the clocks, which the replicated state does not have. */
 const WINDOW_HAS_PASSED = -1;
@@ -84,20 +83,23 @@ export class HorizonDriver {
       this.clear();
       return;
     }
-    const epochs = [...new Set(state.clusters.map(({ settled }) => settled))];
+    const erasures = erasureCount(state);
+    for (const [member, report] of target.reports)
+      if ((report.erasures ?? 0) !== erasures) target.reports.delete(member);
     const reportOf = (member: ServerName): SnapshotName | undefined => {
       const report = target.reports.get(member);
       return report && isOfMember(state, member, report.identity) ? report : undefined;
     };
-    const members = [...new Set(epochs.flatMap((terms) => terms.members))];
+    const members = settledMembers(state);
     if (now >= target.askedAt + ASK_AGAIN_MS) {
       target.askedAt = now;
       for (const member of members)
-        if (!reportOf(member)) this.#context.send("state-replica", member, { kind: "takeSnapshot", slot: target.slot });
+        if (!reportOf(member))
+          this.#context.send("state-replica", member, { kind: "takeSnapshot", slot: target.slot, erasures });
     }
-    const isAgreed = (snapshot: SnapshotName, { members, faultsTolerated }: EpochTerms): boolean =>
-      members.filter((member) => isSameSnapshot(snapshot, reportOf(member))).length >= weakQuorum(faultsTolerated);
-    const agreed = [...target.reports.values()].find((report) => epochs.every((terms) => isAgreed(report, terms)));
+    const agreed = [...target.reports.values()].find((report) =>
+      isVouchedFor(state, (member) => isSameSnapshot(report, reportOf(member))),
+    );
     if (!agreed || now < target.proposedAt + MASTER_TIMES.commandResendMs) return;
     target.proposedAt = now;
     if (!hasEndedEpochsThrough(state, target.slot)) {
@@ -107,7 +109,13 @@ export class HorizonDriver {
     const { slot, digest, bytes, manifestBytes } = agreed;
     const snapshot = { slot, digest, bytes, manifestBytes };
     const archives = this.#archives;
-    this.#context.propose({ kind: "horizon", snapshot, windowMs: target.windowMs, ...(archives && { archives }) });
+    this.#context.propose({
+      kind: "horizon",
+      snapshot,
+      windowMs: target.windowMs,
+      erasures,
+      ...(archives && { archives }),
+    });
     for (const member of members)
       if (!isSameSnapshot(agreed, reportOf(member) ?? agreed)) this.#reportDissent(member, slot);
   }

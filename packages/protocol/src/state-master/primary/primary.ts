@@ -23,6 +23,7 @@ import { SettlementDriver } from "../settlement/settlement-driver.ts";
 import type { ChecksumAudit } from "./checksum-audit.ts";
 import { Closings } from "./closings.ts";
 import type { EpochRequests } from "./epoch-requests.ts";
+import { ErasureDriver } from "./erasure-driver.ts";
 import { HorizonDriver } from "./horizon-driver.ts";
 import type { JoinDriver } from "./join-driver.ts";
 import type { MembershipKeeper } from "./membership-keeper.ts";
@@ -62,6 +63,7 @@ export class Primary {
   readonly #settlements: SettlementDriver;
   readonly #closings: Closings;
   readonly #horizon: HorizonDriver;
+  readonly #erasure: ErasureDriver;
   #unconfirmed: UnconfirmedQuestion[] = [];
 
   constructor(context: MasterContext, parts: PrimaryParts) {
@@ -76,6 +78,7 @@ export class Primary {
     this.#pipeline = new VerifyPipeline(context, this.#collector, (cluster) => this.#settlements.isHeldBack(cluster));
     this.#closings = new Closings(context);
     this.#horizon = new HorizonDriver(context, parts.requests);
+    this.#erasure = new ErasureDriver(context);
   }
 
   /** On becoming the primary, and on ceasing to be it. */
@@ -85,6 +88,7 @@ export class Primary {
     this.#settlements.clear();
     this.#closings.clear();
     this.#horizon.clear();
+    this.#erasure.clear();
     this.#joins.clear();
     this.#unconfirmed = [];
     this.#membership.clear();
@@ -113,7 +117,8 @@ export class Primary {
   run(): void {
     this.#settlements.run();
     this.#closings.run();
-    this.#horizon.run();
+    this.#erasure.run();
+    if (!this.#erasure.holdsHorizon) this.#horizon.run();
     this.#joins.run();
     this.#requests.run();
     this.#membership.run();
@@ -127,6 +132,7 @@ export class Primary {
       this.#requests.isWaiting ||
       this.#membership.isWaiting ||
       this.#horizon.isWaiting ||
+      this.#erasure.isWaiting ||
       this.#joins.isWaiting
     );
   }
@@ -183,6 +189,12 @@ export class Primary {
       case "retention":
         this.#horizon.command(from.server, message);
         break;
+      case "erasure":
+        this.#erasure.command(from, message);
+        break;
+      case "erasurePlanned":
+        this.#erasure.planned(from.server, message);
+        break;
       case "snapshotTaken":
         (message.forJoin ? this.#joins : this.#horizon).taken(from.server, message);
         break;
@@ -191,6 +203,7 @@ export class Primary {
         break;
       case "paxos":
       case "follow":
+      case "askErasureRoots":
       case "metadataQuery":
       case "fetchRows":
       case "rows":

@@ -105,7 +105,7 @@ export function startTests(replica: Replica, step: Step, batch: StoredBatch): bo
   if (!replica.configuration.hostsAcceptanceTests) return false;
   if (batch.testing > 0) return true;
   // The masters' decision releases it. A lagging member would read old versions from its journal, and lag further.
-  if (batch.status === "verified") return false;
+  if (batch.status === "verified" || batch.records[0].erasure) return false;
   const untested = batch.entries.filter(({ verdict }) => !verdict);
   batch.testing = untested.length;
   batch.hasSentFailure = false;

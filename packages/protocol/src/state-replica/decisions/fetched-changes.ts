@@ -17,7 +17,6 @@ import {
 } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import { type DigestedSummary, summarize } from "../../digests.ts";
-import { isIntactBatch } from "../../well-formed.ts";
 import { journal, type Replica, type Step, suppliersOf } from "../context.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
@@ -109,8 +108,8 @@ export function keepWanted(replica: Replica, step: Step, batches: readonly Batch
   const requests = new Set(stream.wanted.values());
   let changes = 0;
   let characters = 0;
-  for (const batch of batches.slice(0, FETCH_DIGESTS_MAX)) {
-    if (!batch.some(({ ticket }) => requests.has(ticket.body.requestId)) || !isIntactBatch(hasher, batch)) continue;
+  const isAsked = (batch: Batch): boolean => batch.some(({ ticket }) => requests.has(ticket.body.requestId));
+  for (const batch of replica.erasures.intactOf(replica, step, batches.slice(0, FETCH_DIGESTS_MAX).filter(isAsked))) {
     const summary = summarize(hasher, batch);
     if (!stream.wanted.delete(summary.digest)) continue;
     stream.fetched.set(summary.digest, { batch, summary, place: undefined });

@@ -174,7 +174,9 @@ export function advance(replica: Replica, step: Step): void {
 
 function takeIn(replica: Replica, step: Step, slot: SlotDecisions): void {
   // An installed epoch must be durable before any read is confirmed in it (read barrier), and a mark before its snapshot.
-  const durability = slot.decisions.some(({ kind }) => kind === "settled" || kind === "marked") ? "synced" : "written";
+  const durability = slot.decisions.some(({ kind }) => kind === "settled" || kind === "marked" || kind === "erased")
+    ? "synced"
+    : "written";
   const dead = findSuperseded(replica, slot);
   const place: PlaceFetched = (fetched) => placeFetched(replica, step, fetched);
   replica.supplier.beforeSlot(replica, step, slot);
@@ -184,13 +186,15 @@ function takeIn(replica: Replica, step: Step, slot: SlotDecisions): void {
   for (const requestId of consequences.closed) replica.store.fence(requestId, number);
   replica.stream.appliedThrough = slot.slot;
   replica.stream.journalledThrough = slot.slot;
-  noteMark(replica, slot);
+  noteRecord(replica, slot, number);
   if (replica.configuration.gathersThrough === undefined) afterSlot(replica, step, consequences);
 }
 
-function noteMark(replica: Replica, { slot, decisions }: SlotDecisions): void {
-  for (const decision of decisions)
+function noteRecord(replica: Replica, { slot, decisions }: SlotDecisions, number: RecordNumber): void {
+  for (const decision of decisions) {
     if (decision.kind === "marked") replica.horizon.marked(replica, slot, decision.replaces);
+    else if (decision.kind === "erased") replica.erasures.noteDecided(decision.number, number);
+  }
 }
 
 /** The slot's survivors that this member skips. Empty unless one of them is no longer available. */
@@ -217,7 +221,7 @@ export function replaySlot(
   stream.appliedThrough = slot.slot;
   stream.journalledThrough = slot.slot;
   stream.coveredThrough = slot.slot;
-  noteMark(replica, slot);
+  noteRecord(replica, slot, number);
 }
 
 export function retryFetch(replica: Replica, step: Step): void {
@@ -228,7 +232,7 @@ export function retryFetch(replica: Replica, step: Step): void {
 /** Another member's answer to `fetchChanges`. */
 export function receiveChanges(replica: Replica, step: Step, from: ServerName, batches: readonly Batch[]): void {
   const { stream } = replica;
-  replica.scrub.offer(replica, batches);
+  replica.scrub.offer(replica, step, batches);
   if (stream.wanted.size === 0 || !keepWanted(replica, step, batches)) return;
   // This member has the changes, so continue with it immediately.
   stream.fetchAt = undefined;

@@ -6,6 +6,7 @@
 import {
   assert,
   type Horizon,
+  isLaterSnapshot,
   type JoinOffer,
   type Resumption,
   type ServerName,
@@ -34,6 +35,8 @@ export class HorizonKeeper {
   #decided: BaseSnapshot | undefined;
   #resume: Resumption | undefined;
   #built: SnapshotName | undefined;
+  /** The number of erasures that it reflects, or will. */
+  #builtAfter = 0;
   /** Writing a snapshot, or making one the journal's base. Neither can be interrupted. */
   #isBusy = false;
   #check: SnapshotCheck | undefined;
@@ -62,7 +65,7 @@ export class HorizonKeeper {
   announced(replica: Replica, horizon: Horizon, resume: Resumption | undefined): void {
     const { store, configuration } = replica;
     if (!store.clusters.keepsEverything || horizon.slot > (configuration.gathersThrough ?? horizon.slot)) return;
-    if (horizon.slot > (this.#decided?.slot ?? 0)) {
+    if (isLaterSnapshot(horizon, this.#decided)) {
       this.#decided = horizon;
       this.#resume = undefined;
       this.#check?.cancel();
@@ -100,16 +103,22 @@ export class HorizonKeeper {
     return this.isAhead(replica) && !this.#resume;
   }
 
-  take(replica: Replica, step: Step, from: ServerName, slot: Slot): void {
-    const { store, journal } = replica;
+  take(replica: Replica, step: Step, from: ServerName, slot: Slot, erasures: number): void {
+    const {
+      store,
+      journal: { identity },
+    } = replica;
+    if (!replica.erasures.isAt(erasures)) return;
     const mark = this.marks.get(slot);
-    if (this.#built?.slot === slot) {
-      put(step, send("state-master", from, { kind: "snapshotTaken", identity: journal.identity, ...this.#built }));
+    if (this.#built?.slot === slot && this.#builtAfter === erasures) {
+      put(step, send("state-master", from, { kind: "snapshotTaken", identity, erasures, ...this.#built }));
       return;
     }
     const isCurrent = (this.#decided?.slot ?? 0) <= (store.snapshot?.base.horizon.slot ?? 0);
     // A snapshot that continued from that of a join would be in another order than the others'.
     if (!mark || !isCurrent || store.lacksHistory || this.#isBusy || this.#check || this.#isPaused) return;
+    this.#built = undefined;
+    this.#builtAfter = erasures;
     this.#isBusy = true;
     put(step, { kind: "buildSnapshot", plan: { slot, through: mark.through, ...sourcesOf(replica) } });
   }
@@ -118,12 +127,21 @@ export class HorizonKeeper {
     this.#isBusy = false;
     if (result.kind === "built") {
       this.#built = result.snapshot;
-      for (const master of replica.masters) this.take(replica, step, master, result.snapshot.slot);
+      for (const master of replica.masters) this.take(replica, step, master, result.snapshot.slot, this.#builtAfter);
       return;
     }
     this.#pause(step);
     if (result.kind === "corruptSnapshot") this.suspect(replica, step);
     else if (result.kind === "corruptRecord") replica.scrub.suspect(replica, step, result.number);
+  }
+
+  /** False while the horizon is moving. Otherwise the snapshot files are the erasure's until its job has ended. */
+  yieldToErasure({ store }: Replica): boolean {
+    if (this.#isBusy || (this.#decided?.slot ?? 0) > (store.snapshot?.base.horizon.slot ?? 0)) return false;
+    this.#check?.cancel();
+    this.#check = undefined;
+    this.#built = undefined;
+    return true;
   }
 
   /** Part of the current snapshot is unreadable. */
@@ -139,11 +157,14 @@ export class HorizonKeeper {
   run(replica: Replica, step: Step): void {
     this.#check?.run(step);
     this.#isPaused &&= step.now < this.#retryAt;
-    if (this.#check || this.#isBusy || this.#isPaused) return;
+    if (this.#check || this.#isBusy || this.#isPaused || replica.erasures.isRewriting) return;
     const current = replica.store.snapshot?.base.horizon;
     const decided = this.#decided;
-    if (!decided || decided.slot <= (current?.slot ?? 0)) {
+    if (!decided || !isLaterSnapshot(decided, current)) {
       if (current && this.#isDamaged) this.#begin(replica, step, current, undefined);
+    } else if (decided.slot === current?.slot) {
+      const isGatherer = replica.configuration.gathersThrough !== undefined;
+      if (isGatherer || replica.erasures.mayFetch(decided)) this.#begin(replica, step, decided, undefined);
     } else if (this.isAhead(replica)) {
       if (this.#resume) this.#begin(replica, step, decided, replica.store.newState());
       // A scrub starts over at a new snapshot, so one that something is waiting for may finish first.
@@ -192,7 +213,7 @@ export class HorizonKeeper {
 
   #baseFor({ store, journal, regulator, stream }: Replica, horizon: Horizon, isInstalled: boolean): JournalBase {
     const current = store.snapshot?.base;
-    if (current?.horizon.slot === horizon.slot) return current;
+    if (current?.horizon.slot === horizon.slot) return { ...current, horizon };
     const here = { from: journal.next, through: journal.next, pending: [] };
     const mark = isInstalled ? here : this.marks.get(horizon.slot);
     assert(mark, `the mark at slot ${horizon.slot} was applied`);
@@ -209,8 +230,9 @@ export class HorizonKeeper {
   }
 
   /** Also called at a start. */
-  continueFrom({ store }: Replica, base: JournalBase, manifest: SnapshotManifest): void {
+  continueFrom({ store, erasures }: Replica, base: JournalBase, manifest: SnapshotManifest): void {
     store.snapshot = new Snapshot(base, manifest, store.snapshot);
+    erasures.noteDecided(base.horizon.erasedBefore ?? 0, 0);
     for (const slot of this.marks.keys()) if (slot <= base.horizon.slot) this.marks.delete(slot);
   }
 

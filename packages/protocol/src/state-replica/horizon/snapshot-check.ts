@@ -3,7 +3,7 @@
  * fetches whatever is missing or corrupt from the other replicas, one at a time. The same procedure checks a snapshot that
  * this replica wrote, repairs one, and copies one to a replica that has none.
  */
-import type { ServerName, SnapshotBytesMessage, SnapshotName } from "@redoubt/shared";
+import { fileOfSnapshot, type ServerName, type SnapshotBytesMessage, type SnapshotName } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import { type Replica, type Step, suppliersOf } from "../context.ts";
 import {
@@ -123,13 +123,13 @@ export class SnapshotCheck {
   }
 
   #read(step: Step, range: ByteRange, use: (step: Step, bytes: Uint8Array | undefined) => void): void {
-    this.#replica.files.read(step, this.snapshot.slot, range, (later, bytes) => {
+    this.#replica.files.read(step, fileOfSnapshot(this.snapshot), range, (later, bytes) => {
       if (!this.#isCancelled) use(later, bytes);
     });
   }
 
   #write(step: Step, offset: number, bytes: Uint8Array, then: (step: Step) => void): void {
-    this.#replica.files.write(step, this.snapshot.slot, offset, bytes, (later, written) => {
+    this.#replica.files.write(step, fileOfSnapshot(this.snapshot), offset, bytes, (later, written) => {
       if (this.#isCancelled) return;
       if (written) then(later);
       else this.#listener.ended(later, undefined);
@@ -155,13 +155,13 @@ export class SnapshotCheck {
     fetch.peer = peers[this.#peerIndex % count];
     fetch.dueAt = step.now + Math.min(TIMEOUT_MS.max, TIMEOUT_MS.first * 2 ** Math.floor(this.#failures / count));
     const { offset, length, peer } = fetch;
-    const message = { kind: "fetchSnapshotBytes", slot: this.snapshot.slot, offset, length } as const;
+    const message = { kind: "fetchSnapshotBytes", slot: fileOfSnapshot(this.snapshot), offset, length } as const;
     if (peer !== undefined) put(step, send("state-replica", peer, message));
   }
 
   received(step: Step, from: ServerName, { slot, offset, bytes }: SnapshotBytesMessage): void {
     const fetch = this.#fetch;
-    if (fetch?.peer !== from || slot !== this.snapshot.slot) return;
+    if (fetch?.peer !== from || slot !== fileOfSnapshot(this.snapshot)) return;
     if (offset !== fetch.offset || bytes.length !== fetch.length) return;
     this.#fetch = undefined;
     this.#replica.transfer.received(bytes.length, 0, step.now);

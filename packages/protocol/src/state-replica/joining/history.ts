@@ -54,11 +54,11 @@ export function heardHistory({ stream, masters }: Replica, step: Step, from: str
 export const concernsGatherer = (message: AnyMessage): boolean =>
   message.kind === "stream"
     ? message.isHistory === true
-    : message.kind === "changes" || message.kind === "snapshotBytes";
+    : message.kind === "changes" || message.kind === "snapshotBytes" || message.kind === "erasureRoots";
 
 /** Whether the replica passes this message of its gatherer on. The gatherer may only read. */
 export const isSentForGatherer = ({ kind }: AnyMessage): boolean =>
-  kind === "follow" || kind === "fetchChanges" || kind === "fetchSnapshotBytes";
+  kind === "follow" || kind === "fetchChanges" || kind === "fetchSnapshotBytes" || kind === "askErasureRoots";
 
 /** The record that stands in the gathered journal for one of the replica's, if that cannot be copied as it is. */
 export function substituteRecord(

@@ -2,6 +2,7 @@
 import {
   type DescribeObjectMessage,
   type Digest,
+  erasedAtOf,
   type FetchRecordMessage,
   hasSecretValue,
   LIMITS,
@@ -14,7 +15,7 @@ import {
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import { type Hasher, put, type RecordNumber, send } from "../../core.ts";
-import { computeC1 } from "../../digests.ts";
+import { storedC1 } from "../../digests.ts";
 import type { Replica, Step } from "../context.ts";
 import type { AbortedChange } from "../storage/aborted-changes.ts";
 import type { Needs, ObjectVersion } from "../storage/object-store.ts";
@@ -39,7 +40,9 @@ const describe = (
   bytesOf?: Digest,
 ): Description => {
   const { number, epoch, requestId, bytes } = stored;
-  const c1 = computeC1(hasher, stored, requestId);
+  const c1 = storedC1(hasher, stored, requestId);
+  const erasedAt = erasedAtOf(bytes);
+  if (erasedAt !== undefined) return { number, epoch, c1, status, requestId, executionServer, erasedAt };
   return { number, epoch, c1, status, requestId, executionServer, ...(c1 === bytesOf ? { bytes } : {}) };
 };
 

@@ -42,7 +42,8 @@ export function takeCheckpoint(replica: Replica): Checkpoint | undefined {
   writeMarks(writer, replica);
   const { generation, size, checksum } = store.objects.verified;
   writer.integer(generation).integer(size).digest(checksum.digest);
-  return { through: journal.next, parts: [writer.finish(), new ByteWriter(8).integer(store.lastGeneration).finish()] };
+  const lastGeneration = new ByteWriter(8).integer(store.lastGeneration).finish();
+  return { through: journal.next, parts: [writer.finish(), lastGeneration, replica.erasures.save()] };
 }
 
 /** Restores into a fresh replica. Throws if the bytes are not a checkpoint of this version. */
@@ -64,6 +65,7 @@ export function restoreCheckpoint(replica: Replica, parts: readonly Uint8Array[]
   reader.end();
   store.objects.restore(verified);
   store.lastGeneration = new ByteReader(parts[1] ?? new Uint8Array()).integer();
+  replica.erasures.restore(parts[2]);
   for (const { batch, summary, place } of undecided) store.insert(storedBatch(batch, summary, place));
   for (const each of fetched) replica.stream.fetched.set(each.summary.digest, each);
   journal.next = through;

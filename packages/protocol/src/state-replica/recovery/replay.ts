@@ -86,23 +86,25 @@ function rename({ journal }: Replica, record: Extract<StateReplicaDurable, { rea
 }
 
 /** An earlier start found the snapshot corrupt, and the later records continue from an empty state. */
-function forgetEverything({ store, stream, horizon }: Replica): void {
+function forgetEverything({ store, stream, horizon, erasures }: Replica): void {
   store.reset();
   store.snapshot = undefined;
   stream.restartAt(0);
   horizon.marks.clear();
+  erasures.restore();
 }
 
 function replay(replica: Replica, durable: StateReplicaDurable | DamagedRecord, number: RecordNumber): void {
   const { store, hasher, stream } = replica;
   switch (durable.kind) {
     case "accepted":
-      store.insert(storedBatch(durable.batch, summarize(hasher, durable.batch), { number, parents: durable.parents }));
-      return;
     case "fetched": {
       const { batch, parents } = durable;
-      const summary = summarize(hasher, batch);
-      stream.fetched.set(summary.digest, { batch, summary, place: { number, parents } });
+      const [summary, place] = [summarize(hasher, batch), { number, parents }];
+      // A corrupt record of an erased batch was replaced without knowing how the batch had arrived.
+      const isAccepted = durable.kind === "accepted" && (!batch[0].erasure || store.fits(summary));
+      if (isAccepted) store.insert(storedBatch(batch, summary, place));
+      else stream.fetched.set(summary.digest, { batch, summary, place });
       return;
     }
     case "applied":
@@ -115,6 +117,9 @@ function replay(replica: Replica, durable: StateReplicaDurable | DamagedRecord, 
     case "identity":
       if (durable.abandoned?.from === 0 && store.snapshot) forgetEverything(replica);
       rename(replica, durable);
+      return;
+    case "erased":
+      replica.erasures.noteDone(durable.number);
       return;
     case "fence":
       store.fence(durable.requestId, number);

@@ -22,6 +22,7 @@ const DAMAGED_MAX = 4_096;
 interface Trial {
   readonly number: RecordNumber;
   readonly record: StateReplicaDurable;
+  readonly isReplacement?: true;
 }
 
 interface Wanted {
@@ -111,10 +112,12 @@ export class Repairs {
     this.#supplied = undefined;
     const known = knownChange(replica, number);
     const other = replica.store.known(number);
-    if (known) this.#trials = trialsOf(number, known.records, known.place?.parents ?? []);
+    if (known?.records[0].erasure) this.#trials = [replacement(number, known.records, known.place?.parents ?? [])];
+    else if (known) this.#trials = trialsOf(number, known.records, known.place?.parents ?? []);
     else if (other && "kind" in other && other.kind !== "snapshotPart") this.#trials = [{ number, record: other }];
     else if (number === 0)
       this.#trials = [{ number, record: { kind: "identity", identity: replica.journal.identity } }];
+    if (known) replica.erasures.doubt(replica, step);
     this.#tryNext(step);
   }
 
@@ -162,17 +165,29 @@ export class Repairs {
     this.#supplied = change.digest;
     this.#missing.add(change.digest);
     const distinct = [...new Map([...wanted.parents.values()].map((parents) => [parents.join(), parents])).values()];
-    this.#trials = [...this.#damaged].flatMap((number) => distinct.flatMap((each) => trialsOf(number, batch, each)));
+    this.#trials = batch[0].erasure
+      ? this.#replacements(replica, batch, [...wanted.parents.values()])
+      : [...this.#damaged].flatMap((number) => distinct.flatMap((each) => trialsOf(number, batch, each)));
+    if (this.#trials.length > 0) replica.erasures.doubt(replica, step);
     this.#tryNext(step);
     // No record is corrupt, yet the change is missing: other bytes with a valid checksum are in its place.
     if (!this.#isTrying) report(replica, step, "found", -1, batch);
     return batch;
   }
 
+  /** The hash chain binds the bytes from before the erasure, so the store names the place, and most replicas the parents. */
+  #replacements({ store }: Replica, batch: Batch, offered: readonly ParentsMessage["parents"][]): Trial[] {
+    const [number, other] = store.recordsOf(batch[0].ticket.body.requestId).filter((each) => this.#damaged.has(each));
+    const votes = (parents: ParentsMessage["parents"]): number =>
+      offered.filter((each) => each.join() === parents.join()).length;
+    const [parents = []] = offered.toSorted((one, another) => votes(another) - votes(one));
+    return number === undefined || other !== undefined ? [] : [replacement(number, batch, parents)];
+  }
+
   #tryNext(step: Step): void {
     const trial = this.#trials[0];
     this.#isTrying = trial !== undefined;
-    if (trial) put(step, { kind: "repairRecord", number: trial.number, record: trial.record });
+    if (trial) put(step, { kind: "repairRecord", ...trial });
   }
 
   /** Returns false if this repair is not outstanding. */
@@ -195,6 +210,12 @@ const trialsOf = (number: RecordNumber, batch: Batch, parents: readonly (Request
   { number, record: { kind: "accepted", batch, parents } },
   { number, record: { kind: "fetched", batch, parents } },
 ];
+
+const replacement = (number: RecordNumber, batch: Batch, parents: readonly (RequestId | null)[]): Trial => ({
+  number,
+  record: { kind: "accepted", batch, parents },
+  isReplacement: true,
+});
 
 /** The change journalled under this number, if it is in memory. */
 function knownChange({ store }: Replica, number: RecordNumber) {

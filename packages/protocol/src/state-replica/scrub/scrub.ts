@@ -10,7 +10,6 @@
 import { type Batch, SETTING_DEFAULTS, ZERO_DIGEST } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
 import { summarize } from "../../digests.ts";
-import { isIntactBatch } from "../../well-formed.ts";
 import type { Replica, Step } from "../context.ts";
 import { skipRanges } from "../storage/snapshot.ts";
 import type { StateReplicaConfiguration } from "../types.ts";
@@ -257,13 +256,12 @@ export class Scrub {
   }
 
   /** Accepts the wanted change from another member if it matches its digest. */
-  offer(replica: Replica, batches: readonly Batch[]): void {
+  offer(replica: Replica, step: Step, batches: readonly Batch[]): void {
     const { wanted } = this.repairs;
     if (!this.#pass || !wanted) return;
-    const found = batches.find((batch) => batch.some(({ ticket }) => ticket.body.requestId === wanted.requestId));
-    if (!found || !isIntactBatch(replica.hasher, found) || summarize(replica.hasher, found).digest !== wanted.digest)
-      return;
-    this.repairs.found(found);
+    const sent = batches.find((batch) => batch.some(({ ticket }) => ticket.body.requestId === wanted.requestId));
+    const [found] = replica.erasures.intactOf(replica, step, sent ? [sent] : []);
+    if (found && summarize(replica.hasher, found).digest === wanted.digest) this.repairs.found(found);
   }
 
   /** A journal that does not lead to the state is reported with a checksum that no state has. */

@@ -6,7 +6,7 @@
  * Commands and results alternate: after each result the reader waits for the next command. It does no I/O and repairs
  * nothing.
  */
-import type { Batch, ChangeName, ObjectClusterNumber, Slot } from "@redoubt/shared";
+import { type Batch, type ChangeName, fileOfSnapshot, type ObjectClusterNumber, type Slot } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { skipRanges } from "../storage/snapshot.ts";
 import { type ByteRange, readSnapshot } from "../storage/snapshot-format.ts";
@@ -96,7 +96,8 @@ export class SweepReader {
   /** Supplies the requested bytes of the snapshot; undefined if they cannot be read. */
   takeBytes(bytes: Uint8Array | undefined): SweepStep {
     const next = this.#snapshot?.next(bytes);
-    if (next && !next.done) return { kind: "wantsBytes", slot: this.#plan.snapshot?.slot ?? 0, ...next.value };
+    if (next && !next.done)
+      return { kind: "wantsBytes", slot: fileOfSnapshot(this.#plan.snapshot ?? { slot: 0 }), ...next.value };
     if (next?.value) this.#sweep.begin(next.value.heads);
     return next && !next.value ? reported({ kind: "corruptSnapshot" }) : this.#goOn();
   }

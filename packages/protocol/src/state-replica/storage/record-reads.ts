@@ -3,7 +3,7 @@
  * limited to bound memory, and further work is queued. If a record cannot be read, the work fails without effect, the
  * requester retries, and the scrub looks for the corruption. Nothing is served from corrupt bytes.
  */
-import type { ServerName } from "@redoubt/shared";
+import { fileOfSnapshot, type ServerName } from "@redoubt/shared";
 import { put, type RecordNumber } from "../../core.ts";
 import { Queue } from "../../queue.ts";
 import type { Replica, Step } from "../context.ts";
@@ -110,7 +110,7 @@ export class RecordReads {
   }
 
   #readPart(replica: Replica, step: Step, number: RecordNumber, part: SnapshotPart): void {
-    const slot = replica.store.snapshot?.base.horizon.slot ?? 0;
+    const slot = fileOfSnapshot(replica.store.snapshot?.base.horizon ?? { slot: 0 });
     replica.files.read(step, slot, part, (later, bytes) => {
       const versions = openPart(replica.hasher, part, bytes);
       if (!versions && !replica.store.isDropped(number)) replica.horizon.suspect(replica, later);

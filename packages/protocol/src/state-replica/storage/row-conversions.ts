@@ -6,13 +6,23 @@
  *   snapshot (snapshot-format.ts)   name, number, epoch, parent, value, request ID, execution server, C2
  *   input of C1 (digests.ts)        "C1", name, number, epoch, parent, request ID, value
  */
-import { ByteReader, ByteWriter, DIGEST_BYTES, type Digest, fromUtf8, numberInDigest } from "@redoubt/shared";
+import {
+  ByteReader,
+  ByteWriter,
+  type Digest,
+  DIGEST_BYTES,
+  fromUtf8,
+  numberInDigest,
+  readErased,
+} from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
 import { hashWritten } from "../../hashing.ts";
 import type { EncodedVersion } from "./snapshot-format.ts";
 
 const [INTEGER, LENGTH] = [8, 4];
 const PARENT = 2 * INTEGER + DIGEST_BYTES;
+/** Begins the marker of an erased value. */
+const SPACE = 0x20;
 const NO_PARENT = new Uint8Array(PARENT);
 /** C2 and the start of C1. */
 const ROW_END = DIGEST_BYTES + 4;
@@ -95,7 +105,8 @@ export function rowsOfPart(hasher: Hasher, part: Uint8Array): LoadedVersion[] {
     reader.skip(DIGEST_BYTES);
     reader.skip(reader.u32() + DIGEST_BYTES);
     const input = new ByteWriter(reader.offset - start, "brief").text("C1").copy(part, start, parent + PARENT - start);
-    const c1 = hashWritten(hasher, input.copy(part, requestId, DIGEST_BYTES).bytes(value));
+    const erased = value[0] === SPACE ? readErased(fromUtf8(value)) : undefined;
+    const c1 = erased?.digest ?? hashWritten(hasher, input.copy(part, requestId, DIGEST_BYTES).bytes(value));
     const row = new ByteWriter(ROW_BYTES_MIN + PARENT + value.length).copy(part, number, INTEGER);
     if (isZero(part, parent, PARENT)) row.u8(0);
     else row.u8(1).copy(part, parent, PARENT);

@@ -10,6 +10,7 @@
 import {
   assert,
   type Batch,
+  type BatchSummary,
   type ChainLink,
   type Digest,
   type ObjectClusterNumber,
@@ -184,6 +185,11 @@ export class ReplicaStore {
     this.indexes.trim();
   }
 
+  /** Empties the cache, whose records may have been rewritten. */
+  forgetRecords(): void {
+    this.#recent.trim(0);
+  }
+
   #keep(number: RecordNumber, batch: StoredBatch): void {
     this.#recent.set(number, batch, batch.bytes);
     this.#recentByDigest.set(batch.digest, batch);
@@ -283,6 +289,12 @@ export class ReplicaStore {
     return parentsOf(batch, (object) =>
       this.keepsObject(object) ? this.objects.newest(object)?.requestId : undefined,
     );
+  }
+
+  /** Whether {@link insert} can take the batch. */
+  fits({ links, manifest }: BatchSummary): boolean {
+    const isAtTip = links.every(({ cluster, follows }) => follows === tipOf(this.clusters.get(cluster)));
+    return isAtTip && !manifest.some(({ requestId }) => this.#undecidedByRequest.has(requestId));
   }
 
   /** Appends the batch to its chain here, as undecided. */

@@ -19,7 +19,7 @@ import {
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
-import { computeC1 } from "../../digests.ts";
+import { storedC1 } from "../../digests.ts";
 import { NameFilter } from "../../store/name-filter.ts";
 import { type LazyRow, type RowStore, StoreDamagedError, uncheckedRow } from "../../store/row-store.ts";
 import { StateChecksum } from "../../store/state-checksum.ts";
@@ -34,7 +34,7 @@ const NONE: readonly RecordNumber[] = [];
 
 export function storedFrom(hasher: Hasher, version: Omit<StoredVersion, "c1">): StoredVersion {
   const { object, number, epoch, parent, bytes, requestId } = version;
-  return { object, number, epoch, parent, bytes, requestId, c1: computeC1(hasher, version, requestId) };
+  return { object, number, epoch, parent, bytes, requestId, c1: storedC1(hasher, version, requestId) };
 }
 
 /** An object's newest verified version. */

@@ -2,7 +2,7 @@
  * Finds older versions of an object by walking back from its newest one, following the request IDs in
  * `BatchPlace.parents`. Where the journal ends, the snapshot has one more.
  */
-import { type StoredVersion, type VersionReference, ZERO_DIGEST } from "@redoubt/shared";
+import { isErased, type StoredVersion, type VersionReference, ZERO_DIGEST } from "@redoubt/shared";
 import type { Needs, Newest, ObjectVersion } from "./object-store.ts";
 import type { ReplicaStore } from "./store.ts";
 import { type ChangeEntry, versionOf } from "./stored-batch.ts";
@@ -13,11 +13,14 @@ const WALK_MAX = 64;
 const INDEX_WALK_MAX = 512;
 
 const isVersion = (stored: StoredVersion, reference: VersionReference): boolean =>
-  stored.number === reference.number && stored.epoch === reference.epoch && stored.c1 === reference.c1;
+  stored.number === reference.number &&
+  stored.epoch === reference.epoch &&
+  stored.c1 === reference.c1 &&
+  !isErased(stored.bytes);
 
 /**
- * The version with exactly this identity and C1, whatever its status. `version` is undefined if it is not stored here
- * or is too old. The result is undefined if records must be loaded first.
+ * The version with exactly this identity and C1, whatever its status. `version` is undefined if it is not stored here,
+ * is erased or is too old. The result is undefined if records must be loaded first.
  */
 export function findVersion(store: ReplicaStore, reference: VersionReference, needs: Needs): Newest {
   const { object, number } = reference;

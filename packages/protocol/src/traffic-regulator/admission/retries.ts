@@ -1,5 +1,5 @@
 /** Answers the retry of a request that the regulator knows. */
-import type { RequestId } from "@redoubt/shared";
+import { isErased, type RequestId } from "@redoubt/shared";
 import { digestInput } from "../../digests.ts";
 import { normaliseAddress } from "../addresses.ts";
 import { answerWithheld } from "../attribution/index.ts";
@@ -21,7 +21,7 @@ import {
   type RequestIdentity,
   requestIdOf,
 } from "../logs/index.ts";
-import { problemResponse, type Refusal } from "../problems.ts";
+import { expiredResponse, problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest } from "../request-types.ts";
 import type { AdmissionContext } from "./state.ts";
 
@@ -46,9 +46,9 @@ export function answerRetry(regulator: AdmissionContext, request: AdmitRequest, 
   return true;
 }
 
-function refuseExpired(regulator: AdmissionContext, exchange: string, requestId: RequestId): void {
+function refuseExpired(regulator: AdmissionContext, exchange: string, requestId: RequestId, wasErased = false): void {
   regulator.traffic.count("rejected.key-expired");
-  respond(regulator, exchange, problemResponse("key-expired", { requestId }));
+  respond(regulator, exchange, expiredResponse(requestId, wasErased));
 }
 
 /**
@@ -102,8 +102,9 @@ const identifyRetry = (regulator: AdmissionContext, request: AdmitRequest, clien
 function answerKnown(regulator: AdmissionContext, exchange: string, requestId: RequestId): boolean {
   const { logs, traffic } = regulator;
   const verified = logs.verified(requestId);
-  if (verified && isPastWindow(regulator, verified.admittedAt)) {
-    refuseExpired(regulator, exchange, requestId);
+  const wasErased = logs.erased.has(requestId) || isErased(verified?.bodyText);
+  if (wasErased || (verified && isPastWindow(regulator, verified.admittedAt))) {
+    refuseExpired(regulator, exchange, requestId, wasErased);
     return true;
   }
   if (verified) {

@@ -8,7 +8,7 @@ import { enterEnded } from "./completion.ts";
 import { enterRunning, enterWaiting, makeAttempt } from "./dispatch.ts";
 import { holdOf } from "./holding.ts";
 import { askOutcome, askToClose } from "./master-queries.ts";
-import { askForReply, findReply } from "./release/reply-texts.ts";
+import { askForReply, findReply, isReplyErased } from "./release/reply-texts.ts";
 import type { LifecycleContext } from "./state.ts";
 import { FIRST_RETRY_MS, retryAdaptively, retryAfter, schedule } from "./timeouts/timers.ts";
 import { transition } from "./transitions.ts";
@@ -116,6 +116,10 @@ function enterFetching(regulator: LifecycleContext, request: PendingRequest): vo
 
 export function finishFetching(regulator: LifecycleContext, request: PendingRequest): boolean {
   const { verified } = request;
+  if (verified && isReplyErased(regulator, request)) {
+    request.ending = { kind: "expired", isErased: true };
+    return advance(regulator, request, "closed");
+  }
   const reply = verified && findReply(request, verified.replyDigest);
   if (!verified || reply === undefined || mayBeUnknownToFormer(regulator, request)) return false;
   request.ending = { kind: "reply", reply, changeDigest: verified.change.digest, by: "masters" };

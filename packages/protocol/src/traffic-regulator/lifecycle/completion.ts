@@ -8,7 +8,7 @@ import { clearSuspicion, considerAudit, judgeDivergenceNow, noteInTime } from ".
 import { append, isPrimary, publish, respond } from "../context.ts";
 import { laneFullResponse, noteVerified } from "../learning/index.ts";
 import { type Completion, noteAnswered, type PendingRequest, type VerifiedEntry } from "../logs/index.ts";
-import { problemResponse } from "../problems.ts";
+import { expiredResponse, problemResponse } from "../problems.ts";
 import type { RespondEffect, VerifiedRecord } from "../types.ts";
 import { endFailedRead, noteVerifiedFailure } from "./confirmed-failures.ts";
 import { dispatchOldest, dispatchWaiting, isReleasedByReviewer } from "./dispatch.ts";
@@ -122,7 +122,9 @@ function endWithdrawn(regulator: LifecycleContext, request: PendingRequest, why:
   regulator.logs.withdraw(requestId);
   regulator.traffic.count(why === "expired" ? "rejected.key-expired" : "rejected.lane-full");
   const answer =
-    why === "expired" ? problemResponse("key-expired", { requestId }) : laneFullResponse(regulator, request.record);
+    why === "expired"
+      ? expiredResponse(requestId, request.ending?.kind === "expired" && request.ending.isErased === true)
+      : laneFullResponse(regulator, request.record);
   noteAnswered(regulator, request, answer.status, why === "expired" ? why : "overloaded");
   for (const { exchange } of exchanges) respond(regulator, exchange, answer);
 }

@@ -4,8 +4,10 @@ import {
   type ClusterRange,
   type Decision,
   type Digest,
+  erasedRequestsOf,
   type Horizon,
   type PrimaryIsMessage,
+  readErasurePlan,
   type RequestId,
   type StreamMessage,
   unreachable,
@@ -18,7 +20,7 @@ import { judgeDivergenceNow, loseAttempt, startRuns } from "../attribution/index
 import { append, isPrimary, sendTo } from "../context.ts";
 import { eraseBefore } from "../learning/index.ts";
 import { domainOf, moveLeases, repeatSplit, reviewPlacement, sendTicketKey, sendTicketKeys } from "../leases/index.ts";
-import { generationAt, noteById, type PendingRequest, reportEvent } from "../logs/index.ts";
+import { generationAt, noteById, type PendingRequest, type RepliesErasedRecord, reportEvent } from "../logs/index.ts";
 import { advance, finishFetching } from "./advance.ts";
 import { settleChange } from "./completion.ts";
 import { dispatchWaiting } from "./dispatch.ts";
@@ -60,6 +62,8 @@ function skipToHorizon(regulator: LifecycleContext, { horizon, resume }: StreamM
   link.through = horizon.slot;
   expireBefore(regulator, horizon, () => true);
   erase(regulator, horizon);
+  // Of the erasures that it has missed, it knows only that they concern older requests.
+  eraseReplies(regulator, { number: horizon.erasedBefore ?? 0, at: horizon.at, requestIds: [] });
   if (resume.lease) onPrimary(regulator, { kind: "primary", component: "traffic-regulator", ...resume.lease });
   return true;
 }
@@ -71,6 +75,20 @@ function erase(regulator: LifecycleContext, { at, slot }: Horizon): void {
   logs.seeds = generationAt(logs.seeds, slot, leases.link.through);
   append(regulator, { kind: "erased", before, seeds: logs.seeds });
   eraseBefore(regulator, before);
+}
+
+function eraseReplies(regulator: LifecycleContext, erasure: Omit<RepliesErasedRecord, "kind">): void {
+  const { logs } = regulator;
+  if (erasure.number <= logs.erased.number) return;
+  for (const requestId of erasure.requestIds) {
+    const request = logs.pending(requestId);
+    if (!request) continue;
+    request.ending = { kind: "expired", isErased: true };
+    advance(regulator, request, "closed");
+  }
+  const record = { kind: "repliesErased", ...erasure } as const;
+  append(regulator, record);
+  logs.eraseReplies(record);
 }
 
 function expireBefore(
@@ -135,6 +153,11 @@ function applyDecision(regulator: LifecycleContext, decision: Decision): boolean
       expireBefore(regulator, decision.horizon, ({ state }) => state === "fetching");
       erase(regulator, decision.horizon);
       return false;
+    case "erased": {
+      const plan = readErasurePlan(decision.plan);
+      eraseReplies(regulator, { number: plan.number, at: plan.at, requestIds: erasedRequestsOf(plan) });
+      return false;
+    }
     default:
       return unreachable(decision);
   }

@@ -70,6 +70,12 @@ export class ReplyCache {
     return [this.#writes, this.#reads].find(isDue)?.forgetOldest();
   }
 
+  /** Replaces the bodies of these writes. Evicts and returns all reads, which can run again. */
+  erase(requestIds: readonly RequestId[], bodyText: string): VerifiedEntry[] {
+    for (const requestId of requestIds) this.#writes.replaceBody(requestId, bodyText);
+    return Array.from({ length: this.#reads.size }, () => this.#reads.forgetOldest() as VerifiedEntry);
+  }
+
   save(writer: ByteWriter): void {
     writer.u32(this.size);
     this.#writes.save(writer);

@@ -3,10 +3,11 @@
  * request ID is in exactly one at a time, and the caller journals every change. The logs are bounded in entries and
  * bytes. An evicted ID is added to the `seen` filter, so a retry of it is checked with the masters.
  */
-import { assert, type ByteReader, type ByteWriter, type RequestId } from "@redoubt/shared";
+import { assert, type ByteReader, type ByteWriter, erasureMarker, type RequestId, ZERO_DIGEST } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
 import type { InvalidRequestRecord, LogName, QuarantinedRecord, VerifiedRecord } from "../types.ts";
 import { ConflictCounts } from "./conflict-counts.ts";
+import { ErasedReplies, type RepliesErasedRecord } from "./erased-replies.ts";
 import { EventOutbox } from "./event-outbox.ts";
 import { type HeldEntry, HeldRequests, type MalformedEntry } from "./held-requests.ts";
 import { KeyIndex } from "./key-index.ts";
@@ -40,7 +41,8 @@ export class RequestLogs {
   readonly held = new HeldRequests();
   readonly laterRuns: LaterRuns;
   readonly resends = new Resends();
-  /** Calls of {@link eraseBefore} since the start. */
+  readonly erased = new ErasedReplies();
+  /** Counts the times since the start that inputs or replies were erased. */
   erasures = 0;
   seeds = FIRST_GENERATION;
   readonly #pending = new Map<RequestId, PendingRequest>();
@@ -50,12 +52,14 @@ export class RequestLogs {
   /** Client and idempotency key → request ID, for L1 and L3. Distinguishes a reused key from a retry. */
   readonly #keys = new Map<string, RequestId>();
   readonly #pendingOfClient = new Map<string, number>();
+  readonly #windowMs: number;
   #malformedBytes = 0;
   #unqualifiedCount = 0;
 
   constructor(hasher: Hasher, verifiedMax: number, windowMs: number) {
     this.evictedKeys = new KeyIndex(hasher, windowMs);
     this.laterRuns = new LaterRuns(hasher);
+    this.#windowMs = windowMs;
     this.#verified = new ReplyCache(hasher, verifiedMax);
   }
 
@@ -145,6 +149,15 @@ export class RequestLogs {
     this.erasures++;
     for (const entry of this.#malformed.values()) if (isErased(entry)) this.#evictMalformed(entry);
     this.#unqualified.splice(0, INVALID_MAX, ...this.#unqualified.filter((entry) => !isErased(entry)));
+  }
+
+  eraseReplies({ number, at, requestIds }: RepliesErasedRecord): void {
+    this.erasures++;
+    this.erased.number = number;
+    this.erased.forgetBefore(at - this.#windowMs);
+    for (const requestId of requestIds) this.erased.add(requestId, at);
+    const marker = erasureMarker({ at, digest: ZERO_DIGEST });
+    for (const { requestId } of this.#verified.erase(requestIds, marker)) this.seen.add(requestId);
   }
 
   /** L3 → L1, or straight into L1. */

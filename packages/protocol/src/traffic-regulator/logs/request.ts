@@ -199,7 +199,7 @@ export type Completion =
   /** Malformed, but an administrator may still release it. */
   | { readonly kind: "held"; readonly hold: Hold }
   /** It was verified before the window: 410. */
-  | { readonly kind: "expired" }
+  | { readonly kind: "expired"; readonly isErased?: true }
   /** It waited too long for the suspect lane, and never had an attempt: 503. */
   | { readonly kind: "shed" };
 

@@ -178,6 +178,25 @@ export class VerifiedLog {
     writer.giveBack();
   }
 
+  replaceBody(requestId: RequestId, bodyText: string): void {
+    const isIt = (position: number) => (this.#read(position).requestId === requestId ? { position } : undefined);
+    const { position } = this.#byId.find(fingerprintOf(requestId), isIt) ?? {};
+    if (position === undefined) return;
+    const page = this.#pageOf(position);
+    const index = position % ENTRIES_PER_PAGE;
+    const [from, through] = page.offsets.slice(index) as [number, number];
+    const writer = new ByteWriter(page.bytes.length).raw(page.bytes.subarray(0, from));
+    writer.text(JSON.stringify([{ ...this.#read(position), bodyText }]));
+    page.bytes = writer
+      .raw(page.bytes.subarray(through, page.offsets.at(-1)))
+      .finish()
+      .slice();
+    const growth = page.bytes.length - (page.offsets.at(-1) as number);
+    for (let later = index + 1; later < page.offsets.length; later++) (page.offsets[later] as number) += growth;
+    this.#bytes += growth;
+    this.#oldest = undefined;
+  }
+
   /** Evicts and returns the oldest entry. */
   forgetOldest(): VerifiedEntry | undefined {
     const { oldest } = this;

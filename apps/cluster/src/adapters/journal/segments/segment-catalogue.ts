@@ -6,7 +6,8 @@ import type { SegmentClosing } from "./segment-scan.ts";
 export type SegmentKind = "segment" | "archive";
 
 export interface SegmentEntry {
-  readonly header: SegmentHeader;
+  /** A rewrite may make the segment larger. */
+  header: SegmentHeader;
   kind: SegmentKind;
   /** Of a closed segment, if known. */
   usedBytes?: number;

@@ -5,12 +5,14 @@
  * one after another, each starting at a multiple of 8:
  *
  *   segment header (64)  magic 8 | crc 4 | salt 4 | segment size 4 | segment number 4 | number of its first record f64 | chain at its start 16 | identity 16
- *   record header (40)   payload length 4 | crc 4 | durable-through 4 | salt 4 | index in its segment 4 | 0 4 | chain 16
+ *   record header (40)   payload length 4 | crc 4 | durable-through 4 | salt 4 | index in its segment 4 | link 4 | chain 16
  *                        then the payload, then zeros to a multiple of 8
  *
  * - crc: CRC-32C over (length, everything after the crc), seeded with the record's offset to detect misplaced records.
  * - chain: the first 16 bytes of SHA-256(previous record's chain ‖ payload). It reveals any record that was changed,
  *   dropped or swapped in the middle.
+ * - link: 0, unless an erasure has replaced the payload. The record then keeps its chain value, on which all later records
+ *   and the checkpoints rely, and the link holds four bytes of the value that the new payload would have given.
  * - durable-through: everything before this segment offset was on disk when the record was written. It distinguishes a
  *   torn tail (no later record relied on the bad one) from corruption (a later record shows that it had been durable).
  * - salt: random per segment. It lets a scan find the records after a bad one, and keeps anyone who only supplies
@@ -33,6 +35,7 @@ export const SMALLEST_SEGMENT_BYTES = 4096;
 export const LARGEST_SEGMENT_BYTES = 0x4000_0000;
 
 const MAGIC = "RDBTJNL2";
+const LINK_AT = 20;
 const CHAIN_AT = RECORD_HEADER_BYTES - CHAIN_BYTES;
 
 /** The bytes that a record with this payload takes in a segment. */
@@ -116,7 +119,7 @@ export function encodeRecord(
   target.writeUInt32LE(durableThrough, at + 8);
   target.writeUInt32LE(salt, at + 12);
   target.writeUInt32LE(index, at + 16);
-  target.writeUInt32LE(0, at + 20);
+  target.writeUInt32LE(0, at + LINK_AT);
   target.set(chain, at + CHAIN_AT);
   target.set(payload, payloadAt);
   chainInPlace(target, at, end, chain);
@@ -143,6 +146,20 @@ export function storedChain(bytes: Buffer, at: number): Buffer {
   return bytes.subarray(at + CHAIN_AT, at + RECORD_HEADER_BYTES);
 }
 
+/** The link of a replaced record whose predecessor was corrupt. */
+export const UNCHECKED_LINK = 1;
+
+export const linkOf = (chain: Buffer): number => (chain.readUInt32LE(0) | 2) >>> 0;
+
+export const storedLink = (bytes: Buffer, at: number): number => bytes.readUInt32LE(at + LINK_AT);
+
+/** Gives an encoded record the chain value that it had, and the link to it. */
+export function keepChain(bytes: Buffer, offset: number, chain: Uint8Array, link: number): void {
+  bytes.set(chain, offset + CHAIN_AT);
+  bytes.writeUInt32LE(link, offset + LINK_AT);
+  bytes.writeUInt32LE(recordChecksum(bytes, offset, offset, bytes.readUInt32LE(offset)), offset + 4);
+}
+
 /** The index in its segment that the record at `at` claims. */
 export function storedIndex(bytes: Buffer, at: number): number {
   return bytes.readUInt32LE(at + 16);
@@ -159,7 +176,8 @@ export function followsChain(bytes: Buffer, at: number, payloadBytes: number, ch
   chain.copy(bytes, at + CHAIN_AT);
   chainInPlace(bytes, at, at + RECORD_HEADER_BYTES + payloadBytes, chain);
   stored.copy(bytes, at + CHAIN_AT);
-  const follows = chain.equals(stored);
+  const link = storedLink(bytes, at);
+  const follows = link === 0 ? chain.equals(stored) : link === UNCHECKED_LINK || link === linkOf(chain);
   stored.copy(chain);
   return follows;
 }

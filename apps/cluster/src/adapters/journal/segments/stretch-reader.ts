@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import type { JournalDisk } from "../disk.ts";
 import { SegmentCatalogue, type SegmentEntry } from "./segment-catalogue.ts";
-import { fileNameOf, JournalDamagedError, type LoadedSegment, loadSegmentBytes } from "./segment-load.ts";
+import { fileNameOf, JournalDamagedError, type LoadedSegment, loadSegmentBytes, readHeader } from "./segment-load.ts";
 import { type SegmentClosing, scanRecords } from "./segment-scan.ts";
 
 /** A snapshot of the writer's view of its journal, as plain data that can be sent to another thread. */
@@ -77,10 +77,17 @@ export class StretchReader {
   async #load({ header, kind }: SegmentEntry): Promise<LoadedSegment | undefined> {
     // It may have been compressed since.
     for (const form of kind === "archive" ? (["archive"] as const) : (["segment", "archive"] as const)) {
-      const path = join(this.#extent.directory, fileNameOf({ segmentNumber: header.segmentNumber, kind: form }));
+      const file = { segmentNumber: header.segmentNumber, kind: form };
+      const path = join(this.#extent.directory, fileNameOf(file));
       try {
         const descriptor = await this.#disk.open(path, "r");
-        return await loadSegmentBytes(this.#disk, descriptor, header, form).finally(() => this.#disk.close(descriptor));
+        try {
+          // It may have been rewritten since, and be larger.
+          const onDisk = await readHeader(this.#disk, descriptor, file).catch(() => header);
+          return await loadSegmentBytes(this.#disk, descriptor, { ...header, segmentBytes: onDisk.segmentBytes }, form);
+        } finally {
+          await this.#disk.close(descriptor);
+        }
       } catch (error) {
         const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
         if (!isMissing && !(error instanceof JournalDamagedError)) throw error;

@@ -2,7 +2,14 @@
  * Adds to each change the values that it read and replaced. Most were written or read earlier in the same stream, and
  * the others are fetched.
  */
-import { type ChangeRecord, epochOf, type ParentReference, RecentlyUsed, type RequestId } from "@redoubt/shared";
+import {
+  type ChangeRecord,
+  epochOf,
+  erasedAtOf,
+  type ParentReference,
+  RecentlyUsed,
+  type RequestId,
+} from "@redoubt/shared";
 import { cursorOf, type Place } from "./cursor.ts";
 import type { HistoryChange, HistoryRange, HistoryValue, HistoryWrite } from "./stream-types.ts";
 import type { NeededVersion, VerifiedRecords } from "./verified-records.ts";
@@ -114,6 +121,7 @@ export class ChangeValues {
 
 function factsOf({ slot, index, at, record: { ticket, input, reply } }: PlacedRecord) {
   const { requestId, attempt, operation, principal, now, seed, applicationVersion, executionServer } = ticket.body;
+  const erasedAt = erasedAtOf(reply);
   return {
     position: cursorOf(slot, index),
     cursor: cursorOf(slot, index + 1),
@@ -129,6 +137,7 @@ function factsOf({ slot, index, at, record: { ticket, input, reply } }: PlacedRe
     epoch: epochOf(ticket.body),
     input,
     reply,
+    ...(erasedAt !== undefined && { erasedAt }),
     reads: [] as (HistoryValue & { readonly object: string })[],
     writes: [] as HistoryWrite[],
   };

@@ -1,6 +1,7 @@
 /** Asks the masters, which are trusted, for the order of history and for its digests. */
 import { setTimeout as pause } from "node:timers/promises";
 import {
+  type Digest,
   type HistoryBounds,
   type HistoryOrder,
   type HistoryQuestion,
@@ -41,6 +42,7 @@ export class DecidedOrder {
   readonly #state: Pick<StateLink, "masters" | "ask">;
   /** The master that gave the last usable answer. */
   #preferred: ServerName | undefined;
+  readonly #roots = new Map<number, Digest>();
 
   constructor(state: Pick<StateLink, "masters" | "ask">) {
     this.#state = state;
@@ -61,6 +63,20 @@ export class DecidedOrder {
     const [newest] = answers.toSorted((one, other) => other.decidedThrough - one.decidedThrough);
     if (!newest) throw noMaster();
     return newest;
+  }
+
+  /** Undefined if the masters have decided no erasure of this number. One that lags may not know it yet. */
+  async erasureRoot(number: number): Promise<Digest | undefined> {
+    let isAnswered = false;
+    for (const master of this.#roots.has(number) ? [] : this.#state.masters) {
+      const answer = await this.#state.ask(master, { kind: "erasureRoots", first: number }, METADATA_TIMEOUT_MS);
+      const { roots } = (answer ?? {}) as { readonly roots?: readonly Digest[] };
+      for (const [index, root] of roots?.entries() ?? []) this.#roots.set(number + index, root);
+      isAnswered ||= roots !== undefined;
+      if (this.#roots.has(number)) break;
+    }
+    if (!isAnswered && !this.#roots.has(number)) throw noMaster();
+    return this.#roots.get(number);
   }
 
   async slotAt(time: number): Promise<Slot> {

@@ -51,7 +51,7 @@ export class HistoryReader implements History {
   constructor(parts: HistoryParts) {
     this.#state = parts.state;
     this.#order = new DecidedOrder(parts.state);
-    this.#records = new VerifiedRecords(parts);
+    this.#records = new VerifiedRecords(parts, (erasure) => this.#order.erasureRoot(erasure));
     this.#hasTraffic = parts.hasTraffic;
   }
 

@@ -1,15 +1,31 @@
 /** A history with real digests, and masters and replicas that serve it to a reader. */
-import { absent, c1Input, computeC1, digestInput, digestText, summarize } from "@redoubt/protocol";
+import {
+  absent,
+  c1Input,
+  computeC1,
+  digestInput,
+  digestText,
+  type ErasureJob,
+  ErasureTree,
+  runErasureJob,
+  type StateReplicaDurable,
+  summarize,
+  SweepHost,
+} from "@redoubt/protocol";
 import {
   type Batch,
   type ChangeRecord,
   contentOf,
   type DecidedBatch,
+  type Digest,
   encodeBatch,
+  type ErasurePlan,
+  type ErasureTarget,
   type HistoryQuestion,
   type HistoryRead,
   type HistoryRecords,
   LISTED_OBJECTS_MAX,
+  readErasurePlan,
   type RequestId,
   type StoredVersion,
   ZERO_DIGEST,
@@ -20,6 +36,7 @@ import { HistoryReader } from "./reader.ts";
 const hasher = createHasher();
 export const REPLICAS = ["state-replica-1", "state-replica-2", "state-replica-3"];
 export const FIRST_AT = Date.UTC(2026, 0, 1);
+export const ERASED_AT = Date.UTC(2026, 1, 1);
 
 export interface Planned {
   readonly operation?: string;
@@ -49,7 +66,8 @@ export class StoredHistory {
     hasTraffic: () => false,
     onMismatch: (replica) => this.mismatches.push(replica),
   });
-  readonly #batches: (DecidedBatch & { readonly batch: Batch })[] = [];
+  readonly #batches: (DecidedBatch & { batch: Batch })[] = [];
+  readonly #roots: Digest[] = [];
   readonly #versions: (StoredVersion & { readonly slot: number })[] = [];
   #slot = 0;
   #requests = 0;
@@ -63,6 +81,37 @@ export class StoredHistory {
       const { requestId } = batch[0].ticket.body;
       this.#batches.push({ digest, requestId, slot, at: FIRST_AT + 1_000 * slot, batch, ...contentOf(bytes) });
     }
+  }
+
+  /** Plans and carries out an erasure with the replicas' own code. */
+  erase(objects: readonly ErasureTarget[], principals: readonly string[] = []): ErasurePlan {
+    const applied = (slot: number, decision: object) =>
+      ({ kind: "applied", slot: { slot, at: 0, decisions: [decision] } }) as StateReplicaDurable;
+    const records = this.#batches.flatMap(({ batch, digest, requestId, slot }): StateReplicaDurable[] => [
+      { kind: "accepted", batch, parents: [] },
+      applied(slot, { kind: "verified", change: { digest, requestId } }),
+    ]);
+    const run = (job: ErasureJob) => {
+      const steps = runErasureJob(hasher, job, 0);
+      const disk = new SweepHost(hasher, (number) => records[number]);
+      for (let next = steps.next(undefined); ; ) {
+        if (next.done) return next.value;
+        const step = next.value;
+        for (const [number, record] of step.kind === "replace" ? step.records : [])
+          Object.assign(this.#batches[number / 2] ?? {}, record && "batch" in record && { batch: record.batch });
+        next = steps.next(step.kind === "records" ? disk.stretch(step.from, job.through) : undefined);
+      }
+    };
+    const number = this.#roots.length + 1;
+    const order = { id: `erasure-${number}`, objects, principals };
+    const terms = { order, number, at: ERASED_AT, slot: this.#slot, base: null };
+    const { plan } = run({ kind: "plan", terms, through: records.length, abandoned: [] }) as { plan: Uint8Array };
+    const through = records.push(applied(this.#slot, { kind: "erased", number, plan }));
+    run({ kind: "rewrite", done: number - 1, from: 0, through, abandoned: [], replaced: [], wall: ERASED_AT });
+    const writes = this.#batches.flatMap(({ batch }) => batch.flatMap((record) => record.writes));
+    for (const [index, version] of this.#versions.entries()) Object.assign(version, { bytes: writes[index]?.bytes });
+    this.#roots.push(new ErasureTree(hasher, readErasurePlan(plan).batches).root);
+    return readErasurePlan(plan);
   }
 
   #newest(object: string, beforeSlot = Number.POSITIVE_INFINITY) {
@@ -126,6 +175,7 @@ export class StoredHistory {
       const slot = Math.ceil(((question.time ?? 0) - FIRST_AT) / 1_000);
       return { ...bounds, slotAtTime: Math.min(Math.max(1, slot), this.#slot + 1) };
     }
+    if (question.kind === "erasureRoots") return { ...bounds, roots: this.#roots.slice(question.first - 1) };
     if (question.kind === "versionsAt") {
       if (question.listing) {
         const names = this.#names(question.listing.prefix, question.listing.after, LISTED_OBJECTS_MAX);

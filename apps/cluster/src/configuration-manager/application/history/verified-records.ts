@@ -2,13 +2,15 @@
  * Fetches batches and versions from one replica, and checks them against the masters' digests. A replica that sends
  * anything else is reported, and another one is asked.
  */
-import { computeC1, isIntactBatch, summarize, valueInC1Input } from "@redoubt/protocol";
+import { computeC1, isIntactBatch, isProvenBy, summarize, valueInC1Input } from "@redoubt/protocol";
 import {
   type Batch,
   type DecidedBatch,
   decodeStoredBatch,
+  type Digest,
   HISTORY_ITEMS_MAX,
   type ObjectListing,
+  readErased,
   type RequestId,
   type ServerName,
   type Slot,
@@ -38,12 +40,9 @@ const hasher = createHasher();
 const noReplica = (what: string): AdministrationError =>
   new AdministrationError("unavailable", `No state replica can supply ${what} at the moment.`);
 
-/** Undefined unless the bytes are the batch that the masters verified. */
-function openBatch(bytes: Uint8Array, { digest, content }: DecidedBatch): Batch | undefined {
-  if (content) return hasher.sha256(bytes) === content ? decodeStoredBatch(bytes) : undefined;
+function decodeUntrusted(bytes: Uint8Array): Batch | undefined {
   try {
-    const batch = decodeStoredBatch(bytes);
-    return isIntactBatch(hasher, batch) && summarize(hasher, batch).digest === digest ? batch : undefined;
+    return decodeStoredBatch(bytes);
   } catch {
     return undefined;
   }
@@ -52,13 +51,33 @@ function openBatch(bytes: Uint8Array, { digest, content }: DecidedBatch): Batch 
 /** One replica's progress in a search. Its hints are not trusted, so no other replica gets them. */
 type Hints = Map<NeededVersion, RequestId>;
 
+interface Turn {
+  readonly replica: ServerName;
+  readonly hints: Hints;
+  /** The versions that it calls erased. C1 cannot prove that, so it takes a majority. */
+  readonly erased: Map<NeededVersion, string>;
+}
+
 export class VerifiedRecords {
   readonly #sources: RecordSources;
   /** Replicas that failed to deliver, the latest last. They are asked after the others. */
   readonly #failed = new Set<ServerName>();
+  readonly #rootOf: (erasure: number) => Promise<Digest | undefined>;
 
-  constructor(sources: RecordSources) {
+  constructor(sources: RecordSources, rootOf: (erasure: number) => Promise<Digest | undefined>) {
     this.#sources = sources;
+    this.#rootOf = rootOf;
+  }
+
+  /** Undefined unless the bytes are the batch that the masters verified, or what one of their erasures left of it. */
+  async #open(bytes: Uint8Array, { digest, content }: DecidedBatch): Promise<Batch | undefined> {
+    const batch = decodeUntrusted(bytes);
+    if (!batch || hasher.sha256(bytes) === content) return batch;
+    const { erasure } = batch[0];
+    const isIntact = erasure
+      ? isProvenBy(hasher, batch, await this.#rootOf(erasure.number))
+      : isIntactBatch(hasher, batch);
+    return isIntact && summarize(hasher, batch).digest === digest ? batch : undefined;
   }
 
   get #replicas(): ServerName[] {
@@ -78,7 +97,9 @@ export class VerifiedRecords {
     const read = { slot, batches: decided.map(({ digest, requestId }) => ({ digest, requestId })), versions: [] };
     for (const replica of this.#replicas) {
       const sent = (await this.#sources.state.readHistory(replica, read))?.batches ?? [];
-      const opened = decided.slice(0, sent.length).map((each, index) => openBatch(sent[index] as Uint8Array, each));
+      const opened: (Batch | undefined)[] = [];
+      for (const [index, each] of decided.slice(0, sent.length).entries())
+        if (!opened.includes(undefined)) opened.push(await this.#open(sent[index] as Uint8Array, each));
       const wrong = decided[opened.indexOf(undefined)];
       if (wrong) this.#sources.onMismatch(replica, `batch ${wrong.digest} of slot ${wrong.slot}`);
       else if (opened.length > 0) return opened as Batch[];
@@ -108,7 +129,7 @@ export class VerifiedRecords {
     return values;
   }
 
-  /** The bytes of each version. All were verified by `slot`. */
+  /** The bytes of each version, or the marker of its erasure. All were verified by `slot`. */
   async versions(needed: readonly NeededVersion[], slot: Slot): Promise<Map<NeededVersion, string>> {
     const found = new Map<NeededVersion, string>();
     for (let first = 0; first < needed.length; first += HISTORY_ITEMS_MAX)
@@ -117,28 +138,33 @@ export class VerifiedRecords {
   }
 
   async #search(needed: readonly NeededVersion[], slot: Slot, found: Map<NeededVersion, string>): Promise<void> {
-    const turns = this.#replicas.map((replica) => ({ replica, hints: new Map() as Hints }));
+    const all = this.#replicas.map((replica): Turn => ({ replica, hints: new Map(), erased: new Map() }));
+    const turns = [...all];
     let open = needed;
     let limit = performance.now() + SEARCH_MS;
     for (let turn = turns.shift(); turn && performance.now() < limit; turn = turns.shift()) {
       let isUseful = true;
       for (let round = 0; isUseful && round < ROUNDS_PER_TURN; round++) {
-        isUseful = await this.#round(turn.replica, turn.hints, open, slot, found);
+        const { erased } = turn;
+        const asked = open.filter((version) => !erased.has(version));
+        isUseful = await this.#round(turn, asked, slot, found);
+        for (const [version, marker] of erased)
+          if (2 * all.filter((each) => each.erased.get(version) === marker).length > all.length)
+            found.set(version, marker);
         const left = open.filter((version) => !found.has(version));
         if (left.length === 0) return;
         if (left.length < open.length) limit = performance.now() + SEARCH_MS;
         open = left;
       }
       if (isUseful) turns.push(turn);
-      else this.#demote(turn.replica);
+      else if (open.some((version) => !turn.erased.has(version))) this.#demote(turn.replica);
     }
     throw noReplica(`version ${open[0]?.number} of ${open[0]?.object}`);
   }
 
   /** False if there is no point in asking this replica again. */
   async #round(
-    replica: ServerName,
-    hints: Hints,
+    { replica, hints, erased }: Turn,
     open: readonly NeededVersion[],
     slot: Slot,
     found: Map<NeededVersion, string>,
@@ -156,6 +182,8 @@ export class VerifiedRecords {
       if ("writer" in sought) {
         hints.set(wanted, sought.writer);
         isContinued = true;
+      } else if (readErased(sought.version.bytes)?.digest === wanted.c1) {
+        erased.set(wanted, sought.version.bytes);
       } else if (computeC1(hasher, sought.version, sought.version.requestId) === wanted.c1) {
         found.set(wanted, sought.version.bytes);
       } else {

@@ -2,7 +2,8 @@
  * Collects the text of a reply. Votes carry only its digest, so the text is fetched from one replica and checked
  * against it.
  */
-import type { Answer, Digest, ServerName } from "@redoubt/shared";
+import { type Answer, type Digest, isErased, type ServerName, ZERO_DIGEST } from "@redoubt/shared";
+import { weakQuorum } from "../../../quorum.ts";
 import { checkReplyText } from "../../attribution/index.ts";
 import { askMember } from "../../leases/index.ts";
 import type { PendingRequest } from "../../logs/index.ts";
@@ -20,13 +21,20 @@ export function keepReply(
   if (findReply(request, replyDigest) !== undefined) return;
   const isMember = request.current?.members.includes(from) || regulator.wanted?.members.includes(from);
   if (!isMember && !request.current?.designated.includes(from)) return;
-  if (!checkReplyText(regulator, request, from, message)) return;
-  request.replies.set(from, { digest: replyDigest, text: reply });
+  if (isErased(reply)) request.replies.set(from, { digest: ZERO_DIGEST, text: reply });
+  else if (checkReplyText(regulator, request, from, message))
+    request.replies.set(from, { digest: replyDigest, text: reply });
 }
 
 export function findReply(request: PendingRequest, digest: Digest): string | undefined {
-  for (const reply of request.replies.values()) if (reply.digest === digest) return reply.text;
+  for (const reply of request.replies.values()) if (reply.digest === digest && !isErased(reply.text)) return reply.text;
   return undefined;
+}
+
+/** A single member could claim it of any request. */
+export function isReplyErased({ wanted }: LifecycleContext, { replies }: PendingRequest): boolean {
+  const erased = [...replies.values()].filter(({ text }) => isErased(text));
+  return wanted !== undefined && erased.length >= weakQuorum(wanted.faultsTolerated);
 }
 
 /** Everybody who may hold the reply is asked for its text. */
