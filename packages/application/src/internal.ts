@@ -52,7 +52,7 @@ export { IndexAudit, type IndexDifference } from "./engine/indexes/index-audit.t
 export { declaredName, partsOf, storedEntry } from "./engine/indexes/stored-names.ts";
 export { ConfidentialFields, ConfidentialIndex } from "./engine/privacy/confidential-index.ts";
 export { type ConfidentialOwners, type FindConfidential, namedObjects } from "./engine/privacy/confidentiality.ts";
-export { findLeak, isReplyChosen, isSearchedFor } from "./engine/privacy/find-leak.ts";
+export { findAmong, findLeak, findSecrets, isReplyChosen, isSearchedFor } from "./engine/privacy/find-leak.ts";
 export { maskedDetail } from "./engine/privacy/mask-failure.ts";
 export { maskQuotes } from "./engine/privacy/mask-quotes.ts";
 export { maskText } from "./engine/privacy/mask-text.ts";

@@ -10,6 +10,7 @@ import type {
   ObjectClusterNumber,
   RequestId,
   Result,
+  Secret,
   ServerName,
   TicketBody,
   Verdict,
@@ -205,6 +206,10 @@ export interface AcceptanceTestEffect {
   readonly writes: readonly TestedWrite[];
   /** Everything this server saw accessed under the ticket: one outside the access templates fails the test. */
   readonly accesses: readonly LoggedAccess[];
+  /** The only strings that the leak check looks for. By default it looks for all that this server knows. */
+  readonly secrets?: readonly Secret[];
+  /** The test gets a multiple of its time limit, because it may have passed just within that limit elsewhere. */
+  readonly isPatient?: boolean;
   /** Canonical JSON text of {status, body}. */
   readonly reply: string;
 }

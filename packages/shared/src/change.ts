@@ -154,6 +154,14 @@ export interface LoggedAccess {
   readonly granted: boolean;
 }
 
+/** A confidential string that a change contains although its request does not name the owner. */
+export interface Secret {
+  /** Normalised. */
+  readonly text: string;
+  readonly object: string;
+  readonly field: string;
+}
+
 /** Outcome of one acceptance test of one change by one tester. */
 export type Verdict =
   | { readonly kind: "pass" }

@@ -22,7 +22,11 @@ export interface WorldPlan {
   readonly changing?: boolean;
   /** The minimum and maximum duration of an execution. */
   readonly executionMs?: readonly [number, number];
-  /** Whether this correct tester fails an entry that the others pass, as it may over a leak. */
+  /** Whether this replica's leak check finds a secret in the change, at this moment. */
+  readonly findsSecret?: (replica: ServerName, change: AcceptanceTestEffect) => boolean;
+  /** Whether this tester needs slightly more than the time limit for the change. */
+  readonly isSlow?: (tester: ServerName, test: AcceptanceTestEffect) => boolean;
+  /** Whether this correct tester fails an entry that the others pass or have cleared, as one that has just become a member may. */
   readonly objects?: (tester: ServerName, test: AcceptanceTestEffect) => boolean;
   /** How much longer a test takes if it fails. */
   readonly failingTestMs?: number;

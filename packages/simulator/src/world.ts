@@ -79,7 +79,7 @@ export class World {
     this.#intruders = new Intruders(this.#random.fork("lies"), plan.accomplices ?? [], (kind) => this.#count(kind));
     this.#network = new Network(this.#random.fork("network"), this.counts);
     const clientNames = [...new Set(plan.clients.map(({ name, principal }) => principal ?? name))];
-    this.#cluster = buildCluster(plan.shape, plan.hasher, this.#random.fork("cores"), clientNames, plan.wrapCore);
+    this.#cluster = buildCluster(plan.shape, plan.hasher, this.#random.fork("cores"), clientNames, plan);
     for (const host of this.#cluster.hosts) this.#addHost(host);
     const hosts = this.#hosts;
     const later = (delay: number, run: () => void): void => this.time.later(delay, run);
@@ -326,7 +326,7 @@ export class World {
       }
       case "test": {
         const test = effect as AcceptanceTestEffect;
-        const verdict = runTest(test, this.#plan.objects?.(from.server, test));
+        const verdict = runTest(test, from.server, this.#plan);
         const extraMs = verdict.kind === "fail" ? (this.#plan.failingTestMs ?? 0) : 0;
         reply(this.#random.between(0.05, 1) + extraMs, { kind: "tested", test: test.test, verdict });
         return;

@@ -7,7 +7,10 @@
 import {
   type AcceptanceRecord,
   type ContractJson,
+  findAmong,
   findLeak,
+  findSecrets,
+  isIndexObject,
   isReplyChosen,
   isSearchedFor,
   namedObjects,
@@ -18,7 +21,7 @@ import {
   type StoredRead,
 } from "@redoubt/application/internal";
 import type { AcceptanceTestEffect, AcceptanceTestedInput, DerivedInput, DeriveEffect } from "@redoubt/protocol";
-import { type Batch, type Decision, isDryRunId, type PolicyReport, type Verdict } from "@redoubt/shared";
+import { type Batch, type Decision, isDryRunId, type PolicyReport, type Secret, type Verdict } from "@redoubt/shared";
 import { type LoadedApplication, sha256 } from "../applications/load-application.ts";
 import { parsedRecordOf } from "../applications/parsing/parsed-objects.ts";
 import type { ServedApplications } from "../server-base/served-applications.ts";
@@ -28,6 +31,8 @@ import { PolicyReports } from "./policy-reports.ts";
 
 export interface AcceptanceTesting {
   readonly test: (effect: AcceptanceTestEffect) => void;
+  /** The leak check before the test. Undefined if no version has a confidential field. */
+  readonly findSecrets: ((change: AcceptanceTestEffect) => readonly Secret[]) | undefined;
   /** `done` is never called within this call. */
   readonly derive: (effect: DeriveEffect, done: (input: DerivedInput) => void) => void;
   /** Call for every batch that this server stores. It counts once it is verified. */
@@ -99,14 +104,18 @@ export function createAcceptanceTesting(
         return answer(effect.test, { kind: "unable", detail: "this version of the application is not loaded" });
       // The thread rejects a change that is not JSON.
       const record = hasSecrets && mayLeak(contract, effect) ? parsedRecordOf(contract, effect) : undefined;
+      const { secrets } = effect;
+      const find = secrets ? findAmong(secrets) : confidential.find;
+      const isSearched = record !== undefined && secrets?.length !== 0;
       worker.test(
         effect.test,
         effect,
-        record && ((determined) => findLeak(contract, record, confidential.find, determined)),
+        isSearched ? (determined) => findLeak(contract, record, find, determined) : undefined,
       );
       const leak = record && !isDryRunId(effect.requestId) && watchReply(contract, replies, effect, record);
       if (leak && isSearchedFor(contract, leak.object, leak.field)) onPartedLeak(effect, leak);
     },
+    findSecrets: hasSecrets ? (change) => secretsOf(applications, confidential, change) : undefined,
     derive({ name, read, versions, results, policy }, done) {
       const stored = { ...read, reads: versions, results, policy } as StoredRead;
       const worker = workerOf(read.applicationVersion);
@@ -125,9 +134,26 @@ export function createAcceptanceTesting(
   };
 }
 
-/** The reply of a derived operation is computed by trusted code, so only its writes can leak. */
+/** The reply of a derived operation is computed by trusted code, so only a handler's writes can leak. */
 const mayLeak = (contract: ContractJson, { operation, writes }: AcceptanceTestEffect): boolean =>
-  writes.length > 0 || !operationOf(contract, operation)?.derived;
+  !operationOf(contract, operation)?.derived || (writes.length > 0 && !contract.withoutHandler?.includes(operation));
+
+/** A change that is not JSON has none, and fails its test. Index pages are not searched, and are costly to parse. */
+function secretsOf(
+  applications: ServedApplications,
+  { find }: ConfidentialTexts,
+  change: AcceptanceTestEffect,
+): Secret[] {
+  const contract = applications.of(change.applicationVersion)?.contract;
+  if (!contract || !mayLeak(contract, change)) return [];
+  const isOwn = ({ object }: { readonly object: string }): boolean => !isIndexObject(object);
+  const record = parsedRecordOf(contract, {
+    ...change,
+    reads: change.reads.filter(isOwn),
+    writes: change.writes.filter(isOwn),
+  });
+  return record ? findSecrets(contract, record, find) : [];
+}
 
 /**
  * Merges the confidential fields of all deployed versions present at startup. For a field that only a later version declares,

@@ -36,11 +36,14 @@ const packr = new Packr({ useRecords: false, mapsAsObjects: true, int64AsType: "
 
 /** Batches in a replica's journal: accepted from an execution server, or fetched from another member. */
 const CHANGE_KINDS = ["accepted", "fetched"] as const;
+/** Added to the number of the kind. */
+const CLEARED = 0x80;
 
 interface JournalledChange {
   readonly kind: (typeof CHANGE_KINDS)[number];
   readonly batch: Batch;
   readonly parents: readonly (RequestId | null)[];
+  readonly isCleared?: true;
 }
 
 const isChange = (record: unknown): record is JournalledChange =>
@@ -68,7 +71,7 @@ export const recordCodec: RecordCodec = {
       // A repair must reproduce the bytes that were journalled.
       const isOld = isLegacy(batch[0]) && !batch[0].erasure;
       const writer = new ByteWriter(16 + encodeBatch(batch).length + DIGEST_BYTES * record.parents.length);
-      writer.u8(isOld ? LEGACY_CHANGE : BATCH).u8(CHANGE_KINDS.indexOf(record.kind));
+      writer.u8(isOld ? LEGACY_CHANGE : BATCH).u8(CHANGE_KINDS.indexOf(record.kind) | (record.isCleared ? CLEARED : 0));
       if (isOld) writeLegacyRecord(writer, batch[0]);
       else writeStoredBatch(writer, batch);
       writer.list(record.parents, (parent) => writer.digest(parent ?? ZERO_DIGEST));
@@ -81,12 +84,13 @@ export const recordCodec: RecordCodec = {
     const reader = new ByteReader(payload);
     const tag = reader.u8();
     if (tag !== BATCH && tag !== LEGACY_CHANGE) throw new RangeError("journal record of an unknown kind");
-    const kind = CHANGE_KINDS[reader.u8()];
+    const form = reader.u8();
+    const kind = CHANGE_KINDS[form & ~CLEARED];
     if (kind === undefined) throw new RangeError("change record of an unknown kind");
     const batch = tag === BATCH ? readStoredBatch(reader) : [readLegacyRecord(reader)];
     const parents = reader.list(() => readWriter(reader), batch.length * LIMITS.versionsPerChangeMax);
     reader.end();
-    return { kind, batch, parents };
+    return form & CLEARED ? { kind, batch, parents, isCleared: true } : { kind, batch, parents };
   },
 };
 

@@ -29,3 +29,8 @@ it("a batch with more writes than one change may have is read back with all its 
   const record = { kind: "fetched", batch: [entry, entry], parents };
   expect(recordCodec.decode(recordCodec.encode(record))).toEqual(record);
 });
+
+it("a batch that the replica has cleared is read back as such", () => {
+  const record = { ...records.find(({ kind }) => kind === "accepted"), isCleared: true };
+  expect(recordCodec.decode(recordCodec.encode(record))).toEqual(record);
+});

@@ -6,6 +6,7 @@ import { randomBytes } from "node:crypto";
 import type { PartedLeak } from "@redoubt/application/internal";
 import {
   type AcceptanceTestEffect,
+  type AcceptanceTestedInput,
   createStateReplica,
   DEFAULT_MEMORY,
   type DerivedInput,
@@ -88,14 +89,25 @@ const deriving =
     });
 
 /** A quarter of the memory budget caches hot objects, a sixteenth filters their names, and the store has the rest. */
-async function openCore({ server, settings, applications, hasher }: ComponentBasis, journal: Journal) {
+async function openCore(
+  { server, settings, applications, hasher }: ComponentBasis,
+  journal: Journal,
+  onTested: (input: AcceptanceTestedInput) => void,
+) {
   const memoryBytes = memoryBudgetOf(server.environment.settings, "replicaMemoryMiB");
   const store = await openServerStore(server, journal, (11 * memoryBytes) / 16);
+  const testing = createAcceptanceTesting(
+    applications,
+    onTested,
+    (tested, leak) => server.send(core.regulator, leakReport(tested, leak)),
+    { rows: store, memoryBytes: memoryBudgetOf(server.environment.settings, "leakCheckMemoryMiB") },
+  );
   const supplied = new SuppliedSnapshots(store, hasher);
-  const core = createStateReplica(
+  const core: StateReplica = createStateReplica(
     {
       hasher,
       rows: store,
+      findSecrets: testing.findSecrets,
       openView: (slot, prefix) => supplied.open(slot, prefix),
       ...applicationPorts(applications, hasher),
     },
@@ -110,7 +122,7 @@ async function openCore({ server, settings, applications, hasher }: ComponentBas
       ...readScrubSettings(server.environment.settings),
     },
   );
-  return { core, store, supplied };
+  return { core, store, supplied, testing };
 }
 
 export interface OpenReplica {
@@ -190,15 +202,9 @@ export async function openReplica(
   const { server, applications, hasher } = basis;
   const { log } = server;
   const journal = await openServerJournal(server, readRetention(server.environment.settings), folder);
-  const { core, store, supplied } = await openCore(basis, journal);
+  const { core, store, supplied, testing } = await openCore(basis, journal, (input) => driver.input(input));
   const upkeep = new StoreUpkeep(store, core, log);
   const indexes = new IndexUpkeep({ server, applications, core, store, driver: () => driver });
-  const testing = createAcceptanceTesting(
-    applications,
-    (input) => driver.input(input),
-    (tested, leak) => server.send(core.regulator, leakReport(tested, leak)),
-    { rows: store, memoryBytes: memoryBudgetOf(server.environment.settings, "leakCheckMemoryMiB") },
-  );
   const limits = new LimitWarnings(({ limit, detail }) => log.warn({ limit, detail }, "close to a limit"));
   const derive = deriving(testing, limits, (input) => driver.input(input));
   const history = new ReplicaHistory({

@@ -141,6 +141,12 @@ describe("a routine that misbehaves", () => {
     expect(verdicts[1]).toEqual({ kind: "unable", detail: "the acceptance test did not finish within 200 ms" });
   });
 
+  test("a patient test gets four times the limit", async () => {
+    const run = tester(await bundles.probe({ accept: "() => { for (;;); }" }), { timeLimitMs: 50 });
+    const patient = { ...storedOf(probe(1)), isPatient: true };
+    expect(await run(probe(1), patient)).toMatchObject({ detail: "the acceptance test did not finish within 200 ms" });
+  });
+
   test("one that exhausts its memory is unable", async () => {
     const accept = "({ reply }) => { const all = []; while (reply.body === 1) all.push(new Array(1e5).fill(1.5)); }";
     const run = tester(await bundles.probe({ accept }), { timeLimitMs: 10_000, memoryMegabytes: 32 });

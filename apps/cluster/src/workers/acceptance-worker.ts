@@ -13,7 +13,7 @@ import type {
   StoredRecord,
   Violation,
 } from "@redoubt/application/internal";
-import type { DerivedOutcome } from "@redoubt/protocol";
+import type { AcceptanceTestEffect, DerivedOutcome } from "@redoubt/protocol";
 import { READ_ENDED_THREAD, type Verdict } from "@redoubt/shared";
 import { threadWaitedMs } from "../adapters/supervisor/index.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
@@ -38,12 +38,14 @@ export interface AcceptanceWorkerOptions {
 
 export type FindLeak = (determined?: readonly string[]) => CheckFailure | undefined;
 
+type Tested = StoredRecord & Pick<AcceptanceTestEffect, "isPatient">;
+
 export interface AcceptanceWorker {
   /**
    * Tests a change; the verdict comes by `onVerdict` with the same id, never within this call.
    * @param findLeak runs in the host, which has the confidential values, after the application's test has passed
    */
-  test(id: string, stored: StoredRecord, findLeak?: FindLeak): void;
+  test(id: string, stored: Tested, findLeak?: FindLeak): void;
   /** Computes the reply of a derived read. `done` is never called within this call. */
   derive(read: StoredRead, done: (outcome: DerivedOutcome) => void): void;
   /** Its thread is loading the application, and tests wait for that. */
@@ -54,6 +56,8 @@ export interface AcceptanceWorker {
 
 /** Timeout of one acceptance test. @limit Execution */
 const TIME_LIMIT_MS = 500;
+/** How many time limits a patient test gets. */
+const PATIENT_FACTOR = 4;
 /** Loading takes a fraction of a second, but must also be able to finish on a heavily loaded machine. */
 const START_LIMIT_MS = 60_000;
 /** Heap of an acceptance test worker. @limit Execution */
@@ -66,7 +70,7 @@ const POLLS_PER_LIMIT = 4;
 
 interface Test {
   readonly id: string;
-  readonly stored: StoredRecord;
+  readonly stored: Tested;
   readonly findLeak: FindLeak | undefined;
   /** Both are set for a derived read. */
   readonly scope?: Pick<StoredRead, "results" | "policy">;
@@ -104,7 +108,7 @@ class AcceptanceThread implements AcceptanceWorker {
     return this.#thread !== undefined && !this.#ready;
   }
 
-  test(id: string, stored: StoredRecord, findLeak?: FindLeak): void {
+  test(id: string, stored: Tested, findLeak?: FindLeak): void {
     this.#enqueue({ id, stored, findLeak });
   }
 
@@ -202,8 +206,9 @@ class AcceptanceThread implements AcceptanceWorker {
       // The first check only takes a baseline; most batches finish before it.
       const ownMs = waitedMs === undefined ? 0 : Math.max(0, pollMs - (waitedNowMs - waitedMs));
       const seenMs = current === index ? tookMs + ownMs : 0;
-      if (seenMs < this.#timeLimitMs - 1) return this.#watchProgress(current, seenMs, waitedNowMs);
-      if (this.#thread) this.#died(this.#thread, `the acceptance test did not finish within ${this.#timeLimitMs} ms`);
+      const limitMs = this.#timeLimitMs * (this.#testing[current]?.stored.isPatient ? PATIENT_FACTOR : 1);
+      if (seenMs < limitMs - 1) return this.#watchProgress(current, seenMs, waitedNowMs);
+      if (this.#thread) this.#died(this.#thread, `the acceptance test did not finish within ${limitMs} ms`);
     }, pollMs);
   }
 

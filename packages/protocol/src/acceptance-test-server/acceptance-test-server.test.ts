@@ -156,6 +156,22 @@ describe("an acceptance test server", () => {
     ]);
   });
 
+  it.each([
+    ["hides a leak", ["secret"], []],
+    ["invents one", [], ["invented"]],
+  ])("waits for t+1 members that have found the same secrets, if another %s", (_, found, claimed) => {
+    const server = new Server();
+    const { record, before } = deposit();
+    const vote = { kind: "memberAnswer", summary: summaryOf(record).bytes, changeDigest: digestOf(record) } as const;
+    const secretsOf = (texts: string[]) => texts.map((text) => ({ text, object: "account/2", field: "holder" }));
+    for (const [index, texts] of [claimed, found, found].entries()) {
+      expect(server.tests()).toEqual([]);
+      server.receive(MEMBERS[index] as string, { ...vote, secrets: secretsOf(texts) });
+      server.receive(MEMBERS[0], { kind: "record", digest: digestOf(record), record, before });
+    }
+    expect(server.tests().map(({ secrets }) => [...new Set(secrets?.map(({ text }) => text))])).toEqual([found]);
+  });
+
   it("rejects a forged record, input or version, and asks the next member after 100 ms", () => {
     const server = new Server();
     const { record, before } = deposit();

@@ -2,14 +2,16 @@
  * Tracks changes from their first vote to the masters' decision. Each replica's votes are limited in number and size,
  * so a faulty replica can neither evict what others voted for first nor exhaust memory.
  */
-import type {
-  BatchSummary,
-  ChangeRecord,
-  Digest,
-  LoggedAccess,
-  ManifestEntry,
-  ServerName,
-  Verdict,
+import {
+  type BatchSummary,
+  type ChangeRecord,
+  type Digest,
+  LIMITS,
+  type LoggedAccess,
+  type ManifestEntry,
+  type Secret,
+  type ServerName,
+  type Verdict,
 } from "@redoubt/shared";
 import type { ProvenVersions } from "./before.ts";
 
@@ -21,10 +23,22 @@ const namesIn = ({ terms, manifest, links }: BatchSummary): number =>
   terms.clusters.reduce((sum, { members }) => sum + 1 + members.length, 0) +
   manifest.reduce((sum, { writes }) => sum + 1 + writes.length, terms.testers.length + links.length);
 
+const namesInSecrets = (secrets: readonly Secret[]): number =>
+  secrets.reduce(
+    (sum, { text, field }) => sum + 1 + Math.ceil((text.length + field.length) / LIMITS.objectNameBytesMax),
+    0,
+  );
+
 export type Stage =
   | { readonly kind: "voting" }
   /** Its record is requested from each voter in turn. */
-  | { readonly kind: "fetching"; readonly versions: ProvenVersions; asked: number; againAt: number }
+  | {
+      readonly kind: "fetching";
+      readonly versions: ProvenVersions;
+      readonly secrets: readonly Secret[];
+      asked: number;
+      againAt: number;
+    }
   | { readonly kind: "testing"; readonly record: ChangeRecord }
   | {
       readonly kind: "tested";
@@ -40,6 +54,8 @@ export interface Candidate {
   readonly voters: Set<ServerName>;
   /** What each voter says was fetched from it under the ticket. */
   readonly accesses: Map<ServerName, readonly LoggedAccess[]>;
+  /** What each voter's leak check has found, if anything. */
+  readonly secrets: Map<ServerName, readonly Secret[]>;
   /** The member whose share of memory it uses. */
   readonly firstVoter: ServerName;
   stage: Stage;
@@ -71,6 +87,7 @@ export class Candidates {
       summary,
       voters,
       accesses: new Map(),
+      secrets: new Map(),
       firstVoter: voter,
       stage,
       tests: 0,
@@ -95,6 +112,15 @@ export class Candidates {
     this.#charge(voter, more);
   }
 
+  /** Stores the voter's latest findings. Returns false if they exceed its quota. */
+  keepSecrets({ digest, secrets }: Candidate, voter: ServerName, list: readonly Secret[]): boolean {
+    const more = namesInSecrets(list) - namesInSecrets(secrets.get(voter) ?? []);
+    if (more > 0 && (!this.#byDigest.has(digest) || this.#used(voter) + more > NAMES_PER_MEMBER_MAX)) return false;
+    secrets.set(voter, list);
+    this.#charge(voter, more);
+    return true;
+  }
+
   #used(member: ServerName): number {
     return this.#namesOf.get(member) ?? 0;
   }
@@ -111,6 +137,7 @@ export class Candidates {
     this.#byDigest.delete(digest);
     this.#charge(candidate.firstVoter, -namesIn(candidate.summary));
     for (const [voter, list] of candidate.accesses) this.#charge(voter, -list.length);
+    for (const [voter, list] of candidate.secrets) this.#charge(voter, -namesInSecrets(list));
     const share = this.#perMember.get(candidate.firstVoter);
     share?.delete(digest);
     if (share?.size === 0) this.#perMember.delete(candidate.firstVoter);
@@ -140,4 +167,22 @@ export function attestedAccesses({ accesses }: Candidate, needed: number): reado
     }
   }
   return [...counts.values()].filter(({ count }) => count >= needed).map(({ access }) => access);
+}
+
+/**
+ * The secrets that a quorum of voters has found alike, which is usually none. Undefined until there is such a quorum: a faulty
+ * member must neither hide a leak nor invent one. The voters may name different owners of one string.
+ */
+export function attestedSecrets(
+  { secrets }: Candidate,
+  isQuorum: (voters: ReadonlySet<ServerName>) => boolean,
+): readonly Secret[] | undefined {
+  const groups = new Map<string, Set<ServerName>>();
+  for (const [voter, list] of secrets) {
+    const texts = JSON.stringify(list.map(({ text }) => text).sort());
+    const voters = (groups.get(texts) ?? new Set()).add(voter);
+    groups.set(texts, voters);
+    if (isQuorum(voters)) return [...voters].flatMap((each) => secrets.get(each) ?? []);
+  }
+  return undefined;
 }

@@ -40,7 +40,7 @@ export interface StreamUpdate {
 export class EpochTable {
   through: Slot = 0;
   regulator: ServerName;
-  #regulatorEpoch: Epoch = 0;
+  regulatorEpoch: Epoch = 0;
   readonly #epochs = new Map<Epoch, EpochDescription>();
 
   constructor(regulator: ServerName) {
@@ -73,8 +73,8 @@ export class EpochTable {
       this.#epochs.set(decision.epoch, { clusters, members, faultsTolerated });
       trimOldest(this.#epochs, EPOCHS_MAX);
     } else if (decision.kind === "primary" && decision.component === "traffic-regulator") {
-      if (decision.epoch < this.#regulatorEpoch) return;
-      this.#regulatorEpoch = decision.epoch;
+      if (decision.epoch < this.regulatorEpoch) return;
+      this.regulatorEpoch = decision.epoch;
       this.regulator = decision.server;
     }
   }

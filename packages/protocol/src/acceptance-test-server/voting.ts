@@ -21,7 +21,7 @@ import { summarize } from "../digests.ts";
 import { weakQuorum } from "../quorum.ts";
 import { findRecordFlaw, hasRightInput, openSummary } from "../well-formed.ts";
 import { ProvenVersions, startingVersions } from "./before.ts";
-import { type Candidate, entryOf, type Stage, attestedAccesses } from "./candidates.ts";
+import { type Candidate, entryOf, type Stage, attestedAccesses, attestedSecrets } from "./candidates.ts";
 import type { Engine, Step } from "./engine.ts";
 
 const FETCH_RETRY_MS = 100;
@@ -48,6 +48,7 @@ export function receiveVote(engine: Engine, step: Step, from: ServerName, messag
   const isAhead = clusters.some((entry) => engine.epochs.isAhead(entry.epoch));
   if (!isAhead && !engine.epochs.isMember(clusters, from)) return;
   const candidate = known ?? engine.candidates.open(changeDigest, summary, from);
+  if (!engine.candidates.keepSecrets(candidate, from, message.secrets ?? [])) return;
   candidate.voters.add(from);
   if (message.audit === true) candidate.isAudit = true;
   else candidate.isForMasters = true;
@@ -71,9 +72,12 @@ const isAccess = ({ object, mode, granted }: LoggedAccess): boolean =>
   typeof granted === "boolean";
 
 export function considerFetching(engine: Engine, step: Step, candidate: Candidate): void {
-  if (!engine.epochs.isAttested(candidate.summary.terms.clusters, candidate.voters)) return;
+  const secrets = attestedSecrets(candidate, (voters) =>
+    engine.epochs.isAttested(candidate.summary.terms.clusters, voters),
+  );
+  if (!secrets) return;
   const versions = new ProvenVersions(engine.dependencies.hasher);
-  candidate.stage = { kind: "fetching", versions, asked: 0, againAt: step.now };
+  candidate.stage = { kind: "fetching", versions, secrets, asked: 0, againAt: step.now };
   engine.timed.add(candidate.digest);
   askForRecord(engine, step, candidate);
 }
@@ -96,17 +100,18 @@ export function receiveRecord(engine: Engine, step: Step, from: ServerName, mess
   const { hasher } = engine.dependencies;
   if (!record || findRecordFlaw(record) || !hasRightInput(hasher, record)) return;
   if (summarize(hasher, [record]).digest !== candidate.digest) return;
-  const { versions } = candidate.stage;
+  const { versions, secrets } = candidate.stage;
   versions.add(before, startingVersions(record));
   const fetched = attestedAccesses(candidate, weakQuorum(record.ticket.body.faultsTolerated));
   const test = composeTest(candidate.digest, record, versions, fetched);
   if (!test) return;
   candidate.stage = { kind: "testing", record };
   engine.timed.delete(candidate.digest);
-  candidate.tests++;
+  // An earlier regulator may have released it.
+  const isPatient = ++candidate.tests === TESTS_MAX && record.ticket.body.regulatorEpoch < engine.epochs.regulatorEpoch;
   const verdict = judgeBuiltIn(engine.applications, test);
   if (verdict) candidateTested(engine, step, candidate.digest, verdict);
-  else put(step, test);
+  else put(step, { ...test, secrets, ...(isPatient && { isPatient }) });
 }
 
 export function candidateTested(engine: Engine, step: Step, test: string, verdict: Verdict): void {

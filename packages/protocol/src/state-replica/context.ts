@@ -80,6 +80,7 @@ export interface Replica {
   readonly joiner: Joiner;
   readonly supplier: Supplier;
   readonly openView: StateReplicaDependencies["openView"];
+  readonly findSecrets: StateReplicaDependencies["findSecrets"];
   readonly damage: DamageReports;
   /** Promises requested before this member had applied their epoch. */
   readonly promises: WaitingPromise[];

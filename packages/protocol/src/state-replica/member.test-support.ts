@@ -4,6 +4,7 @@ import {
   type Component,
   componentOf,
   type MessagesTo,
+  type Secret,
   type SlotDecisions,
   type ToStateReplica,
   type Verdict,
@@ -43,6 +44,8 @@ export class Member {
   answersReads = true;
   /** Records whose bytes on the disk are wrong. */
   readonly damaged = new Set<number>();
+  /** What its leak check finds in any change. */
+  secrets: Secret[] = [];
   readonly name: string;
   #settings: Partial<StateReplicaConfiguration>;
 
@@ -60,7 +63,7 @@ export class Member {
   #create(rows = new MemoryRows()): StateReplica {
     this.rows = rows;
     return createStateReplica(
-      { hasher: nodeHasher, rows, application: toyApplication },
+      { hasher: nodeHasher, rows, application: toyApplication, findSecrets: () => this.secrets },
       {
         self: this.name,
         masters: MASTERS,

@@ -207,6 +207,7 @@ function compose(dependencies: StateReplicaDependencies, configuration: StateRep
     joiner: new Joiner(),
     supplier: new Supplier(),
     openView: dependencies.openView,
+    findSecrets: dependencies.findSecrets,
     damage: new DamageReports(),
     held: new HeldChanges(),
     gaps: new Gaps(),

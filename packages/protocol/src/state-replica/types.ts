@@ -6,6 +6,7 @@ import type {
   Epoch,
   ObjectClusterNumber,
   RequestId,
+  Secret,
   ServerName,
   Slot,
   SlotDecisions,
@@ -46,6 +47,8 @@ export interface StateReplicaDependencies {
   readonly application: ApplicationPort;
   /** Other application versions that are loaded from the start. */
   readonly otherVersions?: readonly ApplicationPort[];
+  /** The leak check on a change that is not tested yet. Absent if the application has no confidential fields. */
+  readonly findSecrets?: ((change: AcceptanceTestEffect) => readonly Secret[]) | undefined;
   /**
    * Keeps the rows with this prefix as they are now, in the middle of a step, for `writeView` or until `dropSnapshot`.
    * Without it, this replica supplies no joins.
@@ -98,6 +101,8 @@ export interface ReplicaMemory {
 export interface JournalledBatch {
   readonly batch: Batch;
   readonly parents: readonly (RequestId | null)[];
+  /** This member found no leak and no denied access when it accepted the batch (`screening.ts`). */
+  readonly isCleared?: true;
 }
 
 /** Records from `from` up to but excluding `through` are ignored, because the first was corrupt at a start. */

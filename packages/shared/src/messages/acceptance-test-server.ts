@@ -1,5 +1,5 @@
 /** What an acceptance test server of the basic configuration receives. */
-import type { ChangeRecord, LoggedAccess, StoredVersion } from "../change.ts";
+import type { ChangeRecord, LoggedAccess, Secret, StoredVersion } from "../change.ts";
 import type { Digest } from "../ids.ts";
 import type { GivenStateMessage } from "./dry-run.ts";
 import type { ShadowResultMessage, StreamMessage } from "./state-replica.ts";
@@ -11,6 +11,8 @@ export type MemberAnswerMessage = {
   readonly changeDigest: Digest;
   /** Objects fetched from this member under the ticket, if any. An access counts once t+1 members report it. */
   readonly accesses?: readonly LoggedAccess[];
+  /** What this member's leak check has found, if anything. A change is tested once t+1 members have found the same. */
+  readonly secrets?: readonly Secret[];
   /** An audit requested by the regulator after release. The test runs regardless of the masters' decision. */
   readonly audit?: boolean;
 };

@@ -36,6 +36,8 @@ export type Answer = {
   readonly follows: readonly Digest[];
   /** False for read-only requests, which are only confirmed. */
   readonly durable: boolean;
+  /** This member may still object to a leak or an access in the write batch, so only the masters can release it. */
+  readonly isDoubted?: boolean;
   readonly verdict?: Verdict;
   /** Reply text, from the first tester or when asked for. */
   readonly reply?: string;

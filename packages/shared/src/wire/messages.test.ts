@@ -152,7 +152,7 @@ const released = [
   "executionFailed 0df50d458a4386e4",
   "executionFailed 592fdc2a3059d803",
   "dispatch 7e9cc10d5cafd497",
-  "answer 251b58265a913a58",
+  "answer 3dea04dfbfd513dd",
   "report f1440780f819f290",
 ];
 

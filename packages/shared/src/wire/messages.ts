@@ -193,12 +193,13 @@ const writeNotPassed = (writer: ByteWriter, notPassed: NotPassed | undefined): v
 const readNotPassed = (reader: ByteReader): NotPassed | undefined =>
   readOptional(reader, () => reader.list(() => reader.u8(), LIMITS.batchEntriesMax));
 
-type AboutBatch = Pick<Answer, "changeDigest" | "follows" | "durable" | "notPassed">;
+type AboutBatch = Pick<Answer, "changeDigest" | "follows" | "durable" | "isDoubted" | "notPassed">;
 
 const isAboutSameBatch = (one: AboutBatch, other: AboutBatch): boolean =>
   one.changeDigest === other.changeDigest &&
   one.follows === other.follows &&
   one.durable === other.durable &&
+  one.isDoubted === other.isDoubted &&
   one.notPassed === other.notPassed;
 
 /** Wire value that takes the place of `known` to encode `isEarlier`. */
@@ -213,7 +214,7 @@ function writeAnswer(writer: ByteWriter, each: Answer, before: Answer | undefine
       .u8(1)
       .digest(each.changeDigest)
       .list(each.follows, (digest) => writer.digest(digest));
-    writeNotPassed(writer.u8(each.durable ? 1 : 0), each.notPassed);
+    writeNotPassed(writer.u8(each.durable ? 1 : 0).u8(each.isDoubted ? 1 : 0), each.notPassed);
   }
   writer.digest(each.requestId).integer(each.attempt).digest(each.replyDigest).u8(each.index);
   writer.u8((each.isEarlier ? EARLIER : each.known ? 1 : 0) | (each.work === undefined ? 0 : WITH_WORK));
@@ -227,6 +228,7 @@ const readAboutBatch = (reader: ByteReader): AboutBatch => ({
   changeDigest: readDigest(reader),
   follows: reader.list(() => readDigest(reader), LIMITS.objectsPerRequestMax),
   durable: readFlag(reader),
+  isDoubted: readFlag(reader),
   notPassed: readNotPassed(reader),
 });
 
@@ -244,6 +246,7 @@ function readAnswer(reader: ByteReader, before: Answer | undefined): Answer {
     notPassed: batch.notPassed,
     known: false,
   };
+  if (batch.isDoubted) each.isDoubted = true;
   const flags = reader.u8();
   const about = flags & ~WITH_WORK;
   if (flags & WITH_WORK) each.work = reader.integer();

@@ -219,6 +219,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     summary,
     changeDigest: digest,
     accesses: optional(listOf(access)),
+    secrets: optional(listOf(object({ text: anyText, object: objectName, field: anyText }))),
     audit: optional(flag),
   }),
   record: object({ digest, record: orNull(changeRecord), before: listOf(storedVersion) }),

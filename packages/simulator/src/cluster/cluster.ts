@@ -42,6 +42,7 @@ import type { SeededRandom } from "../random.ts";
 import type { HostCore, HostPlan } from "../runtime/host.ts";
 import { type DeploymentPlan, deployedVersions } from "./deployment.ts";
 import type { ManagerPlan } from "./manager.ts";
+import { secretsFoundBy, type Testers } from "./workers.ts";
 
 /** Worlds are small, so a few concurrent requests count as overload, and leases move in many worlds. */
 const OVERLOAD = { running: 2, sustainedMs: 100, requestsMin: 6 };
@@ -195,7 +196,7 @@ export function buildCluster(
   hasher: Hasher,
   random: SeededRandom,
   clients: readonly string[],
-  wrapCore: WrapCore = (core) => core,
+  { wrapCore = (core) => core, ...world }: Testers & { readonly wrapCore?: WrapCore } = {},
 ): SimulatedCluster {
   const { application, otherVersions } = versionsOf(shape, hasher);
   const [masters, members] = [named("state-master", shape.masters), named("state-replica", shape.replicas)];
@@ -234,7 +235,12 @@ export function buildCluster(
       ),
     "state-replica": (self, _process, rows, openView) =>
       createStateReplica(
-        { ...common, rows, ...(openView && { openView }) },
+        {
+          ...common,
+          rows,
+          findSecrets: (change) => secretsFoundBy(world, self, change),
+          ...(openView && { openView }),
+        },
         { ...replicaSettings(shape, hasher, random, `${self}/${journals++}`), self, masters, trafficRegulator },
       ),
     "state-master": (self, _process, rows) =>

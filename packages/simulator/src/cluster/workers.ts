@@ -5,7 +5,7 @@
  */
 import type { Adversary, ExecutionOutcome } from "@redoubt/adversary";
 import type { AcceptanceTestEffect, DerivedOutcome, DeriveEffect, ExecutionServerEffect } from "@redoubt/protocol";
-import type { Verdict } from "@redoubt/shared";
+import type { Secret, ServerName, Verdict } from "@redoubt/shared";
 import {
   type AcceptanceRecord,
   type Account,
@@ -18,6 +18,7 @@ import {
 } from "../bank.ts";
 import { deriveBoard, executeBoard, testBoard } from "../board/application.ts";
 import { isBoard } from "../board/versions.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 export type ExecuteEffect = Extract<ExecutionServerEffect, { kind: "execute" }>;
 
@@ -68,9 +69,20 @@ function executeBank(effect: ExecuteEffect): ExecutionOutcome {
   };
 }
 
-/** The acceptance worker's verdict. `objects`: this tester alone sees a leak. */
-export function runTest(effect: AcceptanceTestEffect, objects = false): Verdict {
-  if (objects) return { kind: "fail", check: "leak", detail: "the reply contains a confidential text" };
+/** What the world does to the tests of each server. */
+export type Testers = Pick<WorldPlan, "findsSecret" | "isSlow" | "objects">;
+
+export const secretsFoundBy = (
+  { findsSecret }: Testers,
+  replica: ServerName,
+  change: AcceptanceTestEffect,
+): Secret[] => (findsSecret?.(replica, change) ? [{ text: "secret", object: "account/0", field: "holder" }] : []);
+
+/** The acceptance worker's verdict. */
+export function runTest(effect: AcceptanceTestEffect, tester: ServerName, testers: Testers): Verdict {
+  if (!effect.isPatient && testers.isSlow?.(tester, effect)) return { kind: "unable", detail: "the test timed out" };
+  if (testers.objects?.(tester, effect) || (effect.secrets ?? secretsFoundBy(testers, tester, effect)).length > 0)
+    return { kind: "fail", check: "leak", detail: "the reply contains a confidential text" };
   if (isBoard(effect.applicationVersion)) return testBoard(effect);
   const denied = effect.accesses.find(({ granted }) => !granted);
   if (denied) return { kind: "fail", check: "access-log", detail: `asked for ${denied.object}` };

@@ -23,6 +23,7 @@ import { differingTesters } from "./batches/differing-testers.ts";
 import { duplicateEntries, refusedTails } from "./batches/flawed-entries.ts";
 import { joinedSurvivors } from "./batches/joined-survivors.ts";
 import { lateBatches } from "./batches/late-batches.ts";
+import { RETRACTION_WORLDS } from "./batches/retracted-passes.ts";
 import { silentMember } from "./batches/silent-member.ts";
 import { releasedThenWithheld, splitVote, withheldAcrossFailover, withheldVote } from "./batches/split-vote.ts";
 import { DERIVED_READ_WORLDS } from "./derived-reads.ts";
@@ -107,6 +108,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   "retention-crashes": crashesDuringDrops,
   "retention-rebuilds": rebuiltFromSnapshots,
   "retention-restarts": restartsAfterSnapshots,
+  ...RETRACTION_WORLDS,
   returns,
   "shrinking-masters": shrinkingMasters,
   "shrinking-replicas": shrinkingReplicas,

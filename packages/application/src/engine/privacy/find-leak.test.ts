@@ -8,7 +8,7 @@ import { Refusal } from "../../authoring/refusal.ts";
 import { TestKit } from "../../test-kit/cluster/test-kit.ts";
 import type { AcceptanceRoutine } from "../records/application.ts";
 import { ConfidentialIndex } from "./confidential-index.ts";
-import { findLeak } from "./find-leak.ts";
+import { findAmong, findLeak, findSecrets } from "./find-leak.ts";
 
 const VISIT = { status: "cancelled", remark: "Called off by phone" };
 const MAIL = { to: "ada@example.org", subject: "Visit", text: "Get well soon" };
@@ -119,4 +119,16 @@ test("a sensitive field is not searched for, even if an earlier version had it i
   const record = await after.execute("cancel", {});
   const checks = [before, after].map(({ contract }) => findLeak(contract, record, index.find)?.check);
   expect(checks).toEqual(["confidentiality", undefined]);
+});
+
+test("the secrets that are found before a test are all that the leak check needs after it", async () => {
+  const kit = clinic({ accept: weak });
+  const record = await kit.execute("cancel", {});
+  const index = new ConfidentialIndex(kit.contract);
+  for (const [number, text] of NOTES.entries()) index.update(`note/${number}`, { text });
+  const secrets = findSecrets(kit.contract, record, index.find);
+  expect(secrets.map(({ object }) => object).sort()).toEqual(["note/0", "note/1", "note/2"]);
+  const written = secrets.filter(({ object }) => object === "note/0");
+  expect(findLeak(kit.contract, record, findAmong(written))?.detail).toContain("field text of note/0");
+  expect(findLeak(kit.contract, record, findAmong(written), ["visit/1"])).toBeUndefined();
 });

@@ -1,4 +1,5 @@
 /** Applies the leak check to those parts of a change that its execution server chose. */
+import type { Secret } from "@redoubt/shared";
 import type { CheckFailure } from "../../authoring/define-acceptance.ts";
 import { type ContractJson, objectContractOf, operationOf } from "../../model/contract/contract-json.ts";
 import { PAYLOAD_TYPE } from "../../model/contract/outbox.ts";
@@ -6,12 +7,18 @@ import { isReserved, typeOfObject } from "../../model/names/names.ts";
 import { memoized } from "../../model/values/memoized.ts";
 import { splitAccountPart } from "../accounts/account-part.ts";
 import type { AcceptanceRecord } from "../records/record.ts";
-import { checkConfidentiality, type FindConfidential, namedObjects } from "./confidentiality.ts";
+import {
+  type ConfidentialOwners,
+  checkConfidentiality,
+  type FindConfidential,
+  namedObjects,
+} from "./confidentiality.ts";
 
 /** Shorter constants could spell out a secret. */
 const WORD_LENGTH_MIN = 3;
 /** Any number of objects can hold the same text. */
 const OWNERS_EXAMINED_MAX = 100;
+const SECRETS_MAX = 256;
 
 /**
  * @param record has passed its acceptance test
@@ -34,9 +41,35 @@ export function findLeak(
   const { body } = operation?.account ? splitAccountPart(record.reply.body) : record.reply;
   const chosen = { writes, reply: hasReply ? body : null, constants: constantsOf(contract) };
   const findSearched: FindConfidential = (text, isLeak) =>
-    find(text, (hit) => hasSearchedOwner(contract, hit.owners) && isLeak(hit));
+    find(text, (hit) => searchedOwner(contract, hit.owners) !== undefined && isLeak(hit));
   return checkConfidentiality(namedObjects(contract, record), record, findSearched, chosen);
 }
+
+/** The strings that {@link findLeak} would report if the test dictated no value. It can run before the test. */
+export function findSecrets(contract: ContractJson, record: AcceptanceRecord, find: FindConfidential): Secret[] {
+  const secrets = new Map<string, Secret>();
+  findLeak(contract, record, (searched, isLeak) =>
+    find(searched, (hit) => {
+      const { text } = hit;
+      const owner = !secrets.has(text) && isLeak(hit) && searchedOwner(contract, hit.owners);
+      if (owner) secrets.set(text, { text, object: owner[0], field: owner[1] });
+      return secrets.size >= SECRETS_MAX;
+    }),
+  );
+  return [...secrets.values()];
+}
+
+/** Searches only for results of {@link findSecrets}, whose owners the request does not name. */
+export const findAmong =
+  (secrets: readonly Secret[]): FindConfidential =>
+  (searched, isLeak) =>
+    secrets
+      .filter(({ text }) => searched.includes(text))
+      .map(({ text, object, field }) => ({
+        text,
+        owners: Object.assign([[object, field] as [string, string]], { has: () => false }),
+      }))
+      .find(isLeak);
 
 /** Trusted code computes a derived reply, and a refusal has the contract's text. */
 export const isReplyChosen = (contract: ContractJson, { operation, reply }: AcceptanceRecord): boolean =>
@@ -48,13 +81,16 @@ export function isSearchedFor(contract: ContractJson, object: string, field: str
   return !type?.sensitive?.includes(field) || type.confidential.some((each) => each.field === field);
 }
 
-function hasSearchedOwner(contract: ContractJson, owners: Iterable<[object: string, field: string]>): boolean {
+function searchedOwner(
+  contract: ContractJson,
+  owners: ConfidentialOwners,
+): [object: string, field: string] | undefined {
   let examined = 0;
   for (const [object, field] of owners) {
-    if (isSearchedFor(contract, object, field)) return true;
+    if (isSearchedFor(contract, object, field)) return [object, field];
     if (++examined === OWNERS_EXAMINED_MAX) break;
   }
-  return false;
+  return undefined;
 }
 
 /** The field names and the constants of all schemas, except the values that a confidential field lists. */

@@ -17,6 +17,7 @@ import { digestTicket, summarize } from "../../digests.ts";
 import { findBatchFlaw } from "../../well-formed.ts";
 import { answerBatch, composeAnswer, describeBatch, sendAnswers } from "../answers/answer-messages.ts";
 import { type AskedAttempt, answerAccepted, relationTo, withEntry } from "../answers/answers.ts";
+import { clears } from "../answers/screening.ts";
 import { journal, type Replica, type Step } from "../context.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { storedBatch } from "../storage/stored-batch.ts";
@@ -188,8 +189,10 @@ function accept(replica: Replica, step: Step, { from, batch, summary }: Examined
       const log = replica.accesses.of(ticket.body);
       if (log) journal(replica, step, { kind: "accesses", change: digest, ...log }, "synced");
     }
-    const number = journal(replica, step, { kind: "accepted", batch, parents }, "synced");
-    const stored = replica.store.insert(storedBatch(batch, summary, { number, parents }));
+    const place = { number: replica.journal.next, parents, isCleared: false };
+    const stored = replica.store.insert(storedBatch(batch, summary, place));
+    place.isCleared = clears(replica, batch);
+    journal(replica, step, { kind: "accepted", batch, parents, ...(place.isCleared && { isCleared: true }) }, "synced");
     replica.reports.watch(stored, step.now);
     answerAccepted(replica, step, stored);
     return;

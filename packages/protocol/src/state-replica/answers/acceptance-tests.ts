@@ -9,7 +9,7 @@ import { put } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
-import type { StoredBatch } from "../storage/stored-batch.ts";
+import type { ChangeEntry, StoredBatch } from "../storage/stored-batch.ts";
 import { bytesOfVersion } from "../storage/versions.ts";
 import { answerBatch } from "./answer-messages.ts";
 
@@ -70,6 +70,13 @@ export function composeTest(
   };
 }
 
+/** A batch that this member has cleared is not checked for leaks and accesses again (`screening.ts`). */
+function forEntry(test: AcceptanceTestEffect, { batch, isPatient }: ChangeEntry): AcceptanceTestEffect {
+  const effect = isPatient ? { ...test, isPatient } : test;
+  if (!batch.place?.isCleared) return effect;
+  return { ...effect, accesses: test.accesses.filter(({ granted }) => granted), secrets: [] };
+}
+
 /** Emits the test once its versions are in memory, or gives the verdict directly if no application code is needed. */
 export function runTest(
   replica: Replica,
@@ -91,7 +98,7 @@ export function runTest(
       const verdict = effect && judgeBuiltIn(replica.applications, effect);
       if (!effect) unable(later, "a version that the change names is not stored here");
       else if (verdict) judged(later, verdict);
-      else put(later, effect);
+      else put(later, entry ? forEntry(effect, entry) : effect);
     },
     { failed: (later) => unable(later, "a version that the change names cannot be read here") },
   );
@@ -109,13 +116,19 @@ export function startTests(replica: Replica, step: Step, batch: StoredBatch): bo
   const untested = batch.entries.filter(({ verdict }) => !verdict);
   batch.testing = untested.length;
   batch.hasSentFailure = false;
-  for (const entry of untested) {
-    const test = `${batch.digest}/${entry.index}`;
-    replica.testing.set(test, entry);
-    runTest(replica, step, test, entry.record, (later, verdict) => changeTested(replica, later, test, verdict));
-  }
+  for (const entry of untested) testEntry(replica, step, entry);
   return untested.length > 0;
 }
+
+function testEntry(replica: Replica, step: Step, entry: ChangeEntry): void {
+  const test = `${entry.batch.digest}/${entry.index}`;
+  replica.testing.set(test, entry);
+  runTest(replica, step, test, entry.record, (later, verdict) => changeTested(replica, later, test, verdict));
+}
+
+/** The present regulator cannot know whether its predecessor has released the batch. */
+const isInherited = ({ regulator }: Replica, { status, place, summary }: StoredBatch): boolean =>
+  status === "undecided" && place !== undefined && summary.terms.regulatorEpoch < regulator.epoch;
 
 /** The answer waits for the last verdict of the batch, except that the first failure is sent immediately. */
 export function changeTested(replica: Replica, step: Step, test: string, verdict: Verdict): void {
@@ -123,6 +136,11 @@ export function changeTested(replica: Replica, step: Step, test: string, verdict
   if (!entry) return;
   replica.testing.delete(test);
   const { batch } = entry;
+  if (verdict.kind === "unable" && !entry.isPatient && isInherited(replica, batch)) {
+    entry.isPatient = true;
+    testEntry(replica, step, entry);
+    return;
+  }
   batch.testing--;
   if (batch.status === "dropped") return;
   entry.verdict = verdict;

@@ -1,19 +1,14 @@
-/**
- * Builds and sends the messages in which this replica votes on a change: to the regulator, and to acceptance test
- * servers.
- */
+/** Builds and sends the messages in which this replica votes on a change to the regulator. */
 import {
   type Answer,
   type Draft,
   LIMITS,
   type NotPassed,
-  type ServerName,
   workOfReads,
   workOfWrites,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
-import { faultsToleratedBy, weakQuorum } from "../../quorum.ts";
 import { namesLength } from "../../well-formed.ts";
 import type { Replica, Step } from "../context.ts";
 import type { ChangeEntry, StoredBatch } from "../storage/stored-batch.ts";
@@ -28,7 +23,7 @@ export interface AnswerOptions {
 }
 
 /** The part of an answer that all entries of a batch share. */
-export type BatchAnswer = Pick<Answer, "changeDigest" | "follows" | "durable" | "notPassed">;
+export type BatchAnswer = Pick<Answer, "changeDigest" | "follows" | "durable" | "isDoubted" | "notPassed">;
 
 export function describeBatch(batch: StoredBatch): BatchAnswer {
   const follows = new Set(batch.summary.links.map((link) => link.follows));
@@ -37,6 +32,7 @@ export function describeBatch(batch: StoredBatch): BatchAnswer {
     changeDigest: batch.digest,
     follows: [...follows],
     durable: !batch.summary.terms.readOnly,
+    isDoubted: batch.place !== undefined && !batch.place.isCleared,
     notPassed: notPassedIn(batch),
   };
 }
@@ -67,6 +63,7 @@ export function composeAnswer(
     const written = record.writes.reduce((sum, { bytes }) => sum + bytes.length, 0);
     answer.work = workOfReads(record.reads.length, readCharacters) + workOfWrites(record.writes.length, written);
   }
+  if (batch.isDoubted) answer.isDoubted = true;
   if (options.isEarlier) answer.isEarlier = true;
   if (verdict) answer.verdict = verdict;
   if (options.withReply) answer.reply = record.reply;
@@ -106,34 +103,5 @@ export function answerBatch(replica: Replica, step: Step, batch: StoredBatch): v
     replica,
     step,
     batch.entries.map((entry) => composeAnswer(entry, about, options)),
-  );
-}
-
-/** Basic profile: the C1 vote towards the designated acceptance test servers. */
-export function sendMemberAnswers(replica: Replica, step: Step, batch: StoredBatch): void {
-  const { profile, testers } = batch.summary.terms;
-  if (profile !== "basic") return;
-  // Of the 2a+1 designated servers, a+1 suffice while they agree. Otherwise the regulator asks for more.
-  for (const tester of testers.slice(0, weakQuorum(faultsToleratedBy(testers.length))))
-    sendMemberAnswer(replica, step, batch, tester, false);
-}
-
-export function sendMemberAnswer(
-  replica: Replica,
-  step: Step,
-  { digest, records, summary }: StoredBatch,
-  server: ServerName,
-  isAudit: boolean,
-): void {
-  const log = replica.accesses.of(records[0].ticket.body);
-  const more = { ...(log ? { accesses: log.accesses } : {}), ...(isAudit ? { audit: true } : {}) };
-  put(
-    step,
-    send("acceptance-test-server", server, {
-      kind: "memberAnswer",
-      summary: summary.bytes,
-      changeDigest: digest,
-      ...more,
-    }),
   );
 }

@@ -14,10 +14,9 @@ import {
   composeAnswer,
   describeBatch,
   sendAnswers,
-  sendMemberAnswer,
-  sendMemberAnswers,
 } from "./answer-messages.ts";
 import { sendEvidence } from "./evidence.ts";
+import { sendMemberAnswer, sendMemberAnswers } from "./member-answers.ts";
 import { sendReports } from "./reports.ts";
 
 const REQUESTS_PER_MESSAGE_MAX = 4_096;

@@ -14,7 +14,8 @@ import { Queue } from "../../queue.ts";
 import type { Replica, Step } from "../context.ts";
 import type { StoredBatch } from "../storage/stored-batch.ts";
 import { isHomeMember, startTests } from "./acceptance-tests.ts";
-import { notPassedIn, sendMemberAnswers } from "./answer-messages.ts";
+import { notPassedIn } from "./answer-messages.ts";
+import { sendMemberAnswers } from "./member-answers.ts";
 
 /**
  * Every round wakes all masters and members, which at low load costs more than the requests. Rounds end when the wall

@@ -6,7 +6,7 @@
 import { holdKeyOf } from "../admission/held-changes.ts";
 import { keysOfCluster, wake } from "../admission/intake.ts";
 import { isHomeMember, startTests } from "../answers/acceptance-tests.ts";
-import { sendMemberAnswers } from "../answers/answer-messages.ts";
+import { sendMemberAnswers } from "../answers/member-answers.ts";
 import type { Replica, Step } from "../context.ts";
 import { retryFetches } from "../reads/fetches.ts";
 import type { StoredBatch } from "../storage/stored-batch.ts";

@@ -75,6 +75,10 @@ export class AccessLogs {
     return log && { head: log.head, accesses: [...log.accesses], omitted: log.omitted };
   }
 
+  hasDenied(body: TicketName): boolean {
+    return this.#byTicket.get(keyOf(body))?.accesses.some(({ granted }) => !granted) ?? false;
+  }
+
   /** Everything known to have been accessed for a change: what was fetched, and what the change declares. */
   allOf(record: ChangeRecord): readonly LoggedAccess[] {
     const fetched = this.#byTicket.get(keyOf(record.ticket.body))?.accesses ?? [];

@@ -42,6 +42,7 @@ export function takeCheckpoint(replica: Replica): Checkpoint | undefined {
   writeMarks(writer, replica);
   const { generation, size, checksum } = store.objects.verified;
   writer.integer(generation).integer(size).digest(checksum.digest);
+  for (const { digest, place } of store.undecided()) if (place?.isCleared) writer.digest(digest);
   const lastGeneration = new ByteWriter(8).integer(store.lastGeneration).finish();
   return { through: journal.next, parts: [writer.finish(), lastGeneration, replica.erasures.save()] };
 }
@@ -62,11 +63,13 @@ export function restoreCheckpoint(replica: Replica, parts: readonly Uint8Array[]
   const verified = store.stateOf(reader.integer());
   verified.load(reader.integer());
   verified.checksum = new StateChecksum(reader.digest() as Digest);
-  reader.end();
+  const cleared = new Set<string>();
+  while (reader.offset < (parts[0]?.length ?? 0)) cleared.add(reader.digest());
   store.objects.restore(verified);
   store.lastGeneration = new ByteReader(parts[1] ?? new Uint8Array()).integer();
   replica.erasures.restore(parts[2]);
-  for (const { batch, summary, place } of undecided) store.insert(storedBatch(batch, summary, place));
+  for (const { batch, summary, place } of undecided)
+    store.insert(storedBatch(batch, summary, place && { ...place, isCleared: cleared.has(summary.digest) }));
   for (const each of fetched) replica.stream.fetched.set(each.summary.digest, each);
   journal.next = through;
 }

@@ -99,8 +99,8 @@ function replay(replica: Replica, durable: StateReplicaDurable | DamagedRecord, 
   switch (durable.kind) {
     case "accepted":
     case "fetched": {
-      const { batch, parents } = durable;
-      const [summary, place] = [summarize(hasher, batch), { number, parents }];
+      const { batch, parents, isCleared } = durable;
+      const [summary, place] = [summarize(hasher, batch), { number, parents, isCleared }];
       // A corrupt record of an erased batch was replaced without knowing how the batch had arrived.
       const isAccepted = durable.kind === "accepted" && (!batch[0].erasure || store.fits(summary));
       if (isAccepted) store.insert(storedBatch(batch, summary, place));

@@ -60,8 +60,8 @@ export class SnapshotStart {
     replica.horizon.continueFrom(replica, this.base, manifest);
     replica.journal.abandoned = this.base.abandoned.filter(({ through }) => through < this.base.through);
     for (const [number, record] of this.#pending) {
-      const { batch, parents } = record as JournalledBatch;
-      replica.store.insert(storedBatch(batch, summarize(replica.hasher, batch), { number, parents }));
+      const { batch, parents, isCleared } = record as JournalledBatch;
+      replica.store.insert(storedBatch(batch, summarize(replica.hasher, batch), { number, parents, isCleared }));
     }
     return true;
   }

@@ -207,6 +207,7 @@ export class Repairs {
 }
 
 const trialsOf = (number: RecordNumber, batch: Batch, parents: readonly (RequestId | null)[]): Trial[] => [
+  { number, record: { kind: "accepted", batch, parents, isCleared: true } },
   { number, record: { kind: "accepted", batch, parents } },
   { number, record: { kind: "fetched", batch, parents } },
 ];

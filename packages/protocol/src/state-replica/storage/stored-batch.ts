@@ -18,6 +18,8 @@ export interface BatchPlace {
   readonly number: RecordNumber;
   /** One per write of all entries; null where it creates the object, or where the object is not kept here. */
   readonly parents: readonly (RequestId | null)[];
+  /** See `screening.ts`. It is lost once the batch is decided and has left the memory. */
+  isCleared?: boolean | undefined;
 }
 
 export interface StoredBatch {
@@ -48,6 +50,8 @@ export interface ChangeEntry {
   /** The position of its first write among {@link BatchPlace.parents}. */
   readonly firstWrite: number;
   verdict: Verdict | undefined;
+  /** Its test ran out of time or memory after a change of regulator, and has been given more time. */
+  isPatient: boolean;
   /** Of the versions that it read; 0 unless it was tested here. */
   readCharacters: number;
 }
@@ -76,6 +80,7 @@ export function storedBatch(records: Batch, summary: DigestedSummary, place?: Ba
       manifest: summary.manifest[index] as ManifestEntry,
       firstWrite,
       verdict: undefined,
+      isPatient: false,
       readCharacters: 0,
     });
     firstWrite += record.writes.length;

@@ -78,6 +78,8 @@ export interface Vote {
   readonly notPassed: NotPassed | undefined;
   readonly follows: readonly Digest[];
   readonly durable: boolean;
+  /** The member may still object to a leak or an access in the batch. */
+  readonly isDoubted?: boolean;
   readonly verdict?: Verdict;
   readonly reads?: readonly VersionReference[];
   /** The change stems from an earlier admission of the request. */

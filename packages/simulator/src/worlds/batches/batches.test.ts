@@ -9,6 +9,7 @@ import { everyTenthBatch, failingEntries } from "./attacked-batches.ts";
 import { differingTesters } from "./differing-testers.ts";
 import { duplicateEntries, refusedTails } from "./flawed-entries.ts";
 import { joinedSurvivors } from "./joined-survivors.ts";
+import { RETRACTION_WORLDS } from "./retracted-passes.ts";
 import { SILENCE_MS, SILENCES_AT_MS, silentMember } from "./silent-member.ts";
 import { releasedThenWithheld, splitVote, withheldAcrossFailover, withheldVote } from "./split-vote.ts";
 
@@ -93,6 +94,11 @@ describe("batches violate nothing", { timeout: 120_000 }, () => {
     const { counts } = run(alter);
     expect(counts[behaviour]).toBeGreaterThan(0);
     expect(counts["fact:discardServer"]).toBeGreaterThan(0);
+  });
+
+  test.each(Object.entries(RETRACTION_WORLDS))("when verdicts could change in a failover: %s", (name, world) => {
+    const { counts } = run(world);
+    expect(counts[name === "differing-members-basic" ? "checkedBeforeHealing" : "takeovers:killed"]).toBe(1);
   });
 
   test("when two chains have survivors at a join of their domains", () => {

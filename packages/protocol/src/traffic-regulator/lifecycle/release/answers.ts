@@ -95,6 +95,7 @@ function voteOf(message: Answer, before: Vote | undefined): Vote {
   const notPassed = message.notPassed ?? earlier?.notPassed;
   const vote: Draft<Vote> = { changeDigest, replyDigest, index, notPassed, follows, durable, work };
   if (message.isEarlier || earlier?.isEarlier) vote.isEarlier = true;
+  if (message.isDoubted) vote.isDoubted = true;
   if (verdict) vote.verdict = verdict;
   const kept = reads && reads.length <= READS_MAX ? reads : before?.reads;
   if (kept) vote.reads = kept;

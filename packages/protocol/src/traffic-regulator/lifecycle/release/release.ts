@@ -72,6 +72,7 @@ export function judgeRelease(question: ReleaseQuestion): ReleaseJudgement {
   const { changeDigest, replyDigest, follows } = accepted;
   const missing = question.members.filter((member) => !holds(question, member, changeDigest));
   if (missing.length > 0) return { kind: "needMembers", changeDigest, missing };
+  if (isDoubted(question)) return { kind: "needMembers", changeDigest, missing };
   const ancestors = follows.filter((digest) => !question.isSettled(digest));
   if (ancestors.length > 0) return { kind: "needAncestors", changeDigest, ancestors };
   return { kind: "release", changeDigest, replyDigest, by: "all-members" };
@@ -154,6 +155,10 @@ function holds({ votes, readOnly }: ReleaseQuestion, member: ServerName, changeD
   const vote = votes.get(member);
   return vote !== undefined && vote.changeDigest === changeDigest && (vote.durable || readOnly);
 }
+
+/** Such a member could later help to fail the batch, before a regulator that does not know of the release. */
+const isDoubted = ({ members, votes }: ReleaseQuestion): boolean =>
+  members.some((member) => votes.get(member)?.isDoubted);
 
 function findFailure(question: ReleaseQuestion, groups: readonly VoteGroup[], needed: number): Failure | undefined {
   if (question.profile === "basic") return findBasicFailure(question, needed);

@@ -80,7 +80,7 @@ export function noteSilent({ lifecycle: { shortcut }, step }: ShortcutContext, m
 /** Call while an attempt lacks verdicts. If testers disagree, the deciding one may be faulty and never give its own. */
 export function noteDispute({ lifecycle: { shortcut }, step: { now } }: ShortcutContext, attempt: Attempt): void {
   const isObjected = [...attempt.votes.values()].some(
-    ({ durable, verdict }) => durable && verdict && verdict.kind !== "pass",
+    ({ durable, verdict, isDoubted }) => durable && (verdict ? verdict.kind !== "pass" : isDoubted),
   );
   if (isObjected && now - attempt.startedAt >= SUSPEND_AFTER_MS) shortcut.disputedUntil = now + DISPUTE_LASTS_MS;
 }

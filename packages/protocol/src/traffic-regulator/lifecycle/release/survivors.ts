@@ -135,26 +135,26 @@ export function decidingTesters(regulator: SurvivorContext): ServerName[] {
 export function onSurvivorVerdict(
   regulator: SurvivorContext,
   tester: ServerName,
-  { changeDigest, requestId, verdict }: Pick<Answer, "changeDigest" | "requestId" | "verdict">,
+  { changeDigest, requestId, verdict, isDoubted }: Pick<Answer, "changeDigest" | "requestId" | "verdict" | "isDoubted">,
 ): void {
   const survivor = regulator.lifecycle.survivors.byDigest.get(changeDigest);
   const name = survivor?.names.find((each) => each.requestId === requestId);
   const { wanted } = regulator;
-  if (!survivor || !name || !verdict || !wanted) return;
+  const isBasic = wanted?.profile === "basic";
+  // Acceptance test servers give no verdict while the members differ over a leak.
+  if (!survivor || !name || !wanted || !(verdict || (isBasic && isDoubted))) return;
   const objections = survivor.objections.get(requestId) ?? new Set();
   survivor.objections.set(requestId, objections);
   survivor.testers.add(tester);
-  if (verdict.kind === "pass") objections.delete(tester);
+  if (verdict?.kind === "pass") objections.delete(tester);
   else objections.add(tester);
   const domain = regulator.leases.placement.domainOf(survivor.cluster);
-  const isBasic = wanted.profile === "basic";
-  const count = (isBasic ? wanted.acceptanceTestServers : domain.members).filter((server) =>
-    objections.has(server),
-  ).length;
+  const objects = (server: ServerName): boolean => objections.has(server);
+  const count = (isBasic ? wanted.acceptanceTestServers : domain.members).filter(objects).length;
   const isLate = regulator.step.now >= survivor.overdueAt + DISPUTE_MS;
   const isDeadlocked = isLate && (isOwn(regulator, survivor) || isShortcutSuspended(regulator));
   const needed = weakQuorum(isBasic ? (wanted.acceptanceFaultsTolerated ?? 0) : domain.faultsTolerated);
-  if (count < (isDeadlocked ? 1 : needed)) return;
+  if (count < needed && !(isDeadlocked && (count > 0 || domain.members.some(objects)))) return;
   if (regulator.step.now < survivor.overdueAt || domain.epoch !== survivor.epoch) return;
   // An earlier regulator may have released a disputed batch, which only the masters can rule out.
   const isCertain = count >= needed || isOwn(regulator, survivor);
