@@ -91,3 +91,4 @@ export { carryProblem, compareContracts, storedProblems, unknownFields } from ".
 export * from "./compiler/versions/index-change.ts";
 export { type PastName, pastNames } from "./compiler/versions/past-names.ts";
 export { lostProtections, openings, openingsOfAbandoned } from "./compiler/versions/protections.ts";
+export { pinnedReadsOf } from "./engine/scope/pinned-results.ts";

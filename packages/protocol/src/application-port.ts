@@ -117,6 +117,13 @@ export interface DataPort {
         /** While some of `reads` are missing: pages that the next splits will create, which are worth the same fetch. */
         readonly upcoming?: readonly string[];
       };
+  /** The results of a read's queries, and the objects that it needs besides them. Undefined if one or a page is unusable. */
+  pin?(
+    ticket: TicketFacts & Pick<TicketBody, "operation">,
+    inputText: string,
+    read: ReadBytes,
+    pages: ReadPage,
+  ): { readonly results: string; readonly objects: readonly string[] } | undefined;
   /** The definitions of this version's local indexes. */
   readonly localIndexes?: readonly string[];
   /** The definition may be of any version. */

@@ -4,7 +4,9 @@ import {
   type GivenState,
   type GivenStateMessage,
   type LoggedAccess,
+  RESULTS_OBJECT,
   type RequestId,
+  type TicketBody,
   trimOldest,
   type VersionReference,
 } from "@redoubt/shared";
@@ -15,6 +17,10 @@ export interface VersionSource {
   bytesOf(reference: VersionReference): string | null | undefined;
 }
 
+/** What a worker or a test thread gets under this ticket besides stored objects. */
+export const pinnedResults = ({ pin }: TicketBody): TestedRead[] =>
+  pin ? [{ object: RESULTS_OBJECT, bytes: pin.results }] : [];
+
 /** Undefined if the source lacks a version that the record names. */
 export function composeTest(
   test: string,
@@ -22,7 +28,7 @@ export function composeTest(
   versions: VersionSource,
   fetched: readonly LoggedAccess[] = [],
 ): AcceptanceTestEffect | undefined {
-  const reads: TestedRead[] = [];
+  const reads = pinnedResults(record.ticket.body);
   const writes: TestedWrite[] = [];
   for (const read of record.reads) {
     const bytes = versions.bytesOf(read);

@@ -13,9 +13,11 @@ import {
   isLegacy,
   isNestedWithin,
   isRequestId,
+  isSameVersion,
   LIMITS,
   OBJECT_CLUSTERS,
   type ParentReference,
+  type Pin,
   readSummary,
   sizeOfEntry,
   type StoredVersion,
@@ -65,6 +67,7 @@ function findRequestFlaw({ body, mastersEntry }: Ticket): string | undefined {
   if (!isRequestId(body.requestId) || !isDigest(body.inputDigest) || !isDigest(body.seed)) return "ticket: digests";
   if (!isCount(body.attempt) || !isCount(body.now) || !isCount(body.expiresAt)) return "ticket: numbers";
   if (!isName(body.operation)) return "ticket: names";
+  if (body.pin && !body.pin.reads.every(isReference)) return "ticket: pin";
   return isWithin(body.principal, NAME_MAX) ? undefined : "ticket: principal";
 }
 
@@ -138,7 +141,17 @@ function findEntryFlaw(record: ChangeRecord): string | undefined {
   }
   if (bytes > LIMITS.changeBytesMax) return "size";
   if (hasRepeats(reads)) return "reads: an object twice";
+  const { pin } = ticket.body;
+  if (pin && (writes.length > 0 || !reads.every(isPinnedIn(pin)))) return "reads: not those of the ticket's pin";
   return hasRepeats(writes) ? "writes: an object twice" : undefined;
+}
+
+export function isPinnedIn({ reads }: Pin): (reference: VersionReference) => boolean {
+  const pinned = new Map(reads.map((read) => [read.object, read]));
+  return (reference) => {
+    const read = pinned.get(reference.object);
+    return read !== undefined && isSameVersion(read, reference);
+  };
 }
 
 function hasRepeats(items: readonly { readonly object: string }[]): boolean {

@@ -49,7 +49,23 @@ export interface TicketBody extends Terms {
   readonly seed: Digest;
   /** Checked by execution server and regulator only, milliseconds since 1970. */
   readonly expiresAt: number;
+  /** Present for a read that queries a local index. */
+  readonly pin?: Pin;
 }
+
+/**
+ * The state on which a read runs, as t+1 members found it at a read point (docs/internals/protocol.md §3). Only members have
+ * the pages of a local index, so the execution server and the testers take the results of its queries from here.
+ */
+export interface Pin {
+  /** JSON text, which the application's engine reads as {@link RESULTS_OBJECT}. */
+  readonly results: string;
+  /** All that the read may see. They need not be the newest versions any more. */
+  readonly reads: readonly VersionReference[];
+}
+
+/** The name under which workers and test threads get a pin's results. No such object is stored. */
+export const RESULTS_OBJECT = "$results";
 
 export interface Ticket {
   readonly body: TicketBody;
@@ -216,15 +232,20 @@ export const belongTogether = (one: ChangeRecord, other: ChangeRecord): boolean 
   areEqual(one.links, other.links, isSameLink) &&
   haveSameTerms(one.ticket.body, other.ticket.body);
 
+const sizeOfReads = (reads: readonly VersionReference[]): number =>
+  reads.reduce((size, { object }) => size + 52 + object.length, 0);
+
+export const sizeOfPin = (pin: Pin | undefined): number => (pin ? pin.results.length + sizeOfReads(pin.reads) : 0);
+
 /** The size of an entry as `LIMITS.batchBytesMax` counts it: about its encoded bytes. */
 export function sizeOfEntry({
+  ticket,
   input,
   reply,
   reads,
   writes,
-}: Pick<ChangeRecord, "input" | "reply" | "reads" | "writes">): number {
-  let size = 160 + input.length + reply.length;
-  for (const { object } of reads) size += 52 + object.length;
+}: Pick<ChangeRecord, "ticket" | "input" | "reply" | "reads" | "writes">): number {
+  let size = 160 + input.length + reply.length + sizeOfPin(ticket.body.pin) + sizeOfReads(reads);
   for (const { object, bytes } of writes) size += 72 + object.length + bytes.length;
   return size;
 }

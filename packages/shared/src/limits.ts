@@ -22,6 +22,8 @@ export const LIMITS = {
   namesPerChangeBytesMax: 512 * 1024,
   /** Data that one request with queries or references may read. */
   scopeBytesMax: 3 * 1024 * 1024,
+  /** Keys and values that the queries of a read return, if an execution server runs it. */
+  pinResultsBytesMax: 768 * 1024,
   /** Query: rows on one page, and values in one filter. @limit Contracts and queries */
   queryRowsMax: 500,
   /** Query: rows on a page whose size is not given. @limit Contracts and queries */

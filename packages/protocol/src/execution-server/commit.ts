@@ -80,6 +80,7 @@ export function validate(
 ): "valid" | "conflict" | "stale" {
   if (cache.epoch !== epochOf(ticket.body)) return "stale";
   if (cache.tip === undefined) return "conflict";
+  if (ticket.body.pin) return "valid";
   const isCurrent = (object: string): boolean => {
     const version = cache.get(object);
     return version !== undefined && snapshot.has(object) && version?.c1 === snapshot.get(object)?.c1;

@@ -12,6 +12,7 @@ import {
   type ServerName,
   type ShadowRunMessage,
   type StoredVersion,
+  type VersionReference,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { DeclaredAccess } from "../application-port.ts";
@@ -66,15 +67,14 @@ export function receiveDispatch(engine: Engine, step: Step, from: ServerName, { 
 export function receiveShadowRun(engine: Engine, step: Step, from: ServerName, message: ShadowRunMessage): void {
   if (isOfFormer(engine, step, from, message)) return;
   const { run, ticket, input, reads, given, verifiesFailures = false } = message;
-  const at = new Map(reads.filter((read) => read.number > 0).map((read) => [read.object, read]));
-  const shadow = { run, at, given, absent: reads.filter((read) => read.number === 0).map((read) => read.object) };
+  const shadow = { run, given };
   const known = engine.handled.get(handledKey({ ticket, shadow }));
   const result = engine.shadowResults.get(run);
   if (result) sendShadowResult(step, run, result);
   else if (known?.kind === "executionFailed") put(step, send("traffic-regulator", from, known));
   else if (!known) {
     const disposable = !given?.mayShareWorker;
-    take(engine, step, { ticket, input, disposable, verifiesFailures, keepsBugsOpen: true, shadow });
+    take(engine, step, { ticket, input, disposable, verifiesFailures, keepsBugsOpen: true, shadow }, reads);
   }
 }
 
@@ -83,8 +83,9 @@ type Order = Pick<
   "ticket" | "input" | "disposable" | "verifiesFailures" | "keepsBugsOpen" | "keepsViolationsOpen" | "shadow"
 >;
 
-function take(engine: Engine, step: Step, order: Order): void {
+function take(engine: Engine, step: Step, order: Order, shadowReads?: readonly VersionReference[]): void {
   const { body } = order.ticket;
+  const start = body.pin?.reads ?? shadowReads;
   const application = engine.applications.of(body.applicationVersion);
   const access: Result<readonly DeclaredAccess[], string> = application
     ? application.evaluateAccess(body.operation, order.input, body)
@@ -100,16 +101,17 @@ function take(engine: Engine, step: Step, order: Order): void {
     keepsBugsOpen: order.keepsBugsOpen,
     keepsViolationsOpen: order.keepsViolationsOpen,
     shadow: order.shadow,
+    at: start && new Map(start.filter(({ number }) => number > 0).map((read) => [read.object, read])),
     data,
     declared,
     objects,
-    lineKeys: data ? [...objects, LINKED_LINE] : objects,
+    lineKeys: body.pin ? [] : data ? [...objects, LINKED_LINE] : objects,
     isShared: data !== undefined && body.readOnly,
     outcome: undefined,
     running: undefined,
     snapshot: order.shadow?.given
       ? givenVersions(order.shadow.given)
-      : new Map(data && order.shadow?.absent.map((object) => [object, null])),
+      : new Map(data && start?.filter(({ number }) => number === 0).map(({ object }) => [object, null])),
     conflicts: 0,
     isLined: false,
     fetch: undefined,

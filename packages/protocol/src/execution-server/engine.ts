@@ -44,15 +44,9 @@ export interface Execution {
   readonly isShared: boolean;
   /** The handler's result, while index pages are fetched for it. */
   outcome: Effects | undefined;
-  /** Shadow runs only: the run's name and the versions to start from. */
-  readonly shadow:
-    | {
-        readonly run: string;
-        readonly at: ReadonlyMap<string, VersionReference>;
-        readonly absent: readonly string[];
-        readonly given: ShadowRunMessage["given"];
-      }
-    | undefined;
+  readonly shadow: { readonly run: string; readonly given: ShadowRunMessage["given"] } | undefined;
+  /** For a shadow run or a pinned read, which work on a snapshot of their own: the existing versions to start from. */
+  readonly at: ReadonlyMap<string, VersionReference> | undefined;
   /** Name of its current run in a worker; undefined while it waits or fetches. */
   running: string | undefined;
   /** What the run was given. */

@@ -23,24 +23,30 @@ interface Needs {
 
 const NO_NEEDS: Needs = { objects: new Set(), at: NOTHING, isTipMissing: false };
 
-export function cacheNeeds({ cache }: Engine, { ticket, objects }: Execution): Needs | "stale" {
+export function needsOf({ cache }: Engine, execution: Execution): Needs | "stale" {
+  const { ticket, objects, shadow, at } = execution;
+  if (shadow) return snapshotNeeds(execution, false);
   if (cache.epoch !== epochOf(ticket.body)) return "stale";
-  const missing = objects.filter((object) => cache.get(object) === undefined);
   const isTipMissing = cache.tip === undefined;
+  if (at) return snapshotNeeds(execution, isTipMissing);
+  const missing = objects.filter((object) => cache.get(object) === undefined);
   return missing.length > 0 || isTipMissing ? { objects: new Set(missing), at: NOTHING, isTipMissing } : NO_NEEDS;
 }
 
-/** A shadow run uses its own snapshot, not the cache. */
-export function shadowNeeds({ objects, shadow, snapshot }: Execution): Needs {
+/** A pin names all objects in advance, so one round fetches them. */
+const snapshotObjects = ({ ticket, objects }: Execution): readonly string[] =>
+  ticket.body.pin ? [...new Set([...objects, ...ticket.body.pin.reads.map(({ object }) => object)])] : objects;
+
+function snapshotNeeds(execution: Execution, isTipMissing: boolean): Needs {
   const missing = new Set<string>();
   const at = new Map<string, VersionReference>();
-  for (const object of objects) {
-    if (snapshot.has(object)) continue;
-    const reference = shadow?.at.get(object);
+  for (const object of snapshotObjects(execution)) {
+    if (execution.snapshot.has(object)) continue;
+    const reference = execution.at?.get(object);
     if (reference) at.set(object, reference);
     else missing.add(object);
   }
-  return { objects: missing, at, isTipMissing: false };
+  return { objects: missing, at, isTipMissing };
 }
 
 export function fetch(engine: Engine, step: Step, execution: Execution, needs: Needs): void {
@@ -73,8 +79,8 @@ export function fetch(engine: Engine, step: Step, execution: Execution, needs: N
 }
 
 /** The versions that a shadow run's scope rests on so far. Replicas work the scope out from the same ones. */
-function basisOf({ data, shadow, outcome, objects, snapshot }: Execution): VersionReference[] {
-  if (!data || !shadow || outcome) return [];
+function basisOf({ ticket, data, shadow, outcome, objects, snapshot }: Execution): VersionReference[] {
+  if (!data || !shadow || outcome || ticket.body.pin) return [];
   return objects.filter((object) => snapshot.has(object)).map((object) => referenceOf(object, snapshot.get(object)));
 }
 
@@ -87,13 +93,13 @@ export function adoptIntoCache({ cache }: Engine, { ticket, objects, fetch: stat
   }
 }
 
-export function adoptForShadow(execution: Execution): void {
-  const { shadow, objects, fetch: state } = execution;
+export function adoptIntoSnapshot(execution: Execution): void {
+  const { at, fetch: state } = execution;
   const snapshot = new Map(execution.snapshot);
-  for (const object of objects) {
+  for (const object of snapshotObjects(execution)) {
     if (snapshot.has(object) || !state) continue;
     const exact = state.tally.exact(object);
-    const newest = shadow?.at.has(object) ? undefined : state.tally.newest(object);
+    const newest = at?.has(object) ? undefined : state.tally.newest(object);
     if (exact) snapshot.set(object, exact);
     else if (newest) snapshot.set(object, newest.value);
   }

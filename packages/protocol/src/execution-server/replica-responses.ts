@@ -8,7 +8,7 @@ import { put, send } from "../core.ts";
 import { closeBatches } from "./batching.ts";
 import { type Engine, type Execution, handledKey, type Step } from "./engine.ts";
 import { isBackingOff, isStillWaiting, isUnchanged } from "./fetch-backoff.ts";
-import { adoptForShadow, adoptIntoCache, checkAgainLater, NOTHING } from "./fetching.ts";
+import { adoptIntoCache, adoptIntoSnapshot, checkAgainLater, NOTHING } from "./fetching.ts";
 import { failExecution, fetchMissing, proceed, PROMPT_FETCHES_MAX } from "./scheduler.ts";
 
 /** Longer than a dedicated worker takes to start. */
@@ -20,15 +20,15 @@ export function receiveFetched(engine: Engine, step: Step, from: ServerName, mes
   const execution = engine.fetching.get(message.fetch);
   if (!execution?.fetch || !membersOf(execution.ticket.body).includes(from)) return;
   if (message.objects.length > 2 * LIMITS.versionsPerChangeMax) return;
-  const at = execution.shadow?.at ?? NOTHING;
+  const at = execution.at ?? NOTHING;
   const wanted = new Set(execution.objects.filter((object) => !at.has(object)));
   execution.fetch.tally.add(from, message, wanted, at);
-  if (execution.shadow && execution.fetch.tally.isHopeless) {
+  if (execution.at && execution.fetch.tally.isHopeless) {
     failExecution(engine, step, execution, "stale", "the starting versions are no longer available");
     return;
   }
-  if (execution.shadow) adoptForShadow(execution);
-  else adoptIntoCache(engine, execution);
+  if (execution.at) adoptIntoSnapshot(execution);
+  if (!execution.shadow) adoptIntoCache(engine, execution);
   if (!isStillWaiting(engine, execution)) proceed(engine, step, execution, true);
 }
 

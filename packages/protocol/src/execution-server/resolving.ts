@@ -3,19 +3,20 @@
  * until nothing is missing. Index writes are added at the commit, on the newest pages, so that requests which only insert into
  * the same index do not conflict.
  */
-import { epochOf, isAbsent, LIMITS, REPAIR_OPERATION, type StoredVersion } from "@redoubt/shared";
+import { epochOf, isAbsent, LIMITS, REPAIR_OPERATION, RESULTS_OBJECT, type StoredVersion } from "@redoubt/shared";
 import type { DataFailure, DataPort, ReadBytes } from "../application-port.ts";
 import type { Effects, Engine, Execution } from "./engine.ts";
 
-/** The version to work on: a shadow run's own, else the cache's. Undefined when it has not been fetched. */
+/** The version to work on: the execution's own, else the cache's. Undefined when it has not been fetched. */
 export function knownVersion(engine: Engine, execution: Execution, object: string): StoredVersion | null | undefined {
-  if (execution.shadow) return execution.snapshot.get(object);
+  if (execution.at) return execution.snapshot.get(object);
   return engine.cache.epoch === epochOf(execution.ticket.body) ? engine.cache.get(object) : undefined;
 }
 
 const readerOf =
   (engine: Engine, execution: Execution): ReadBytes =>
   (object) => {
+    if (object === RESULTS_OBJECT) return execution.ticket.body.pin?.results;
     const version = knownVersion(engine, execution, object);
     return version === null ? null : version?.bytes;
   };
@@ -26,15 +27,15 @@ const recordingReaderOf =
   (object) => {
     const version = knownVersion(engine, execution, object);
     if (version !== undefined) found.set(object, version);
-    return version === null ? null : version?.bytes;
+    return readerOf(engine, execution)(object);
   };
 
 /**
  * Before its first attempt, no client or lease holder knows a request's seed. An object that is named after it can exist
  * only if the request has run before, and is not fetched. The replicas check its absence like any other read.
  */
-function readerOfNew({ cache }: Engine, { ticket: { body }, shadow }: Execution): ReadBytes | undefined {
-  if (shadow || body.attempt > 1 || cache.epoch !== epochOf(body)) return undefined;
+function readerOfNew({ cache }: Engine, { ticket: { body }, at }: Execution): ReadBytes | undefined {
+  if (at || body.attempt > 1 || cache.epoch !== epochOf(body)) return undefined;
   return (object) => {
     cache.put(object, null);
     return null;

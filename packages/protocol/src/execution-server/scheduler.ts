@@ -16,11 +16,12 @@ import {
   trimOldest,
 } from "@redoubt/shared";
 import { composeReply, type DataFailure, GENESIS_OPERATION } from "../application-port.ts";
+import { pinnedResults } from "../compose-test.ts";
 import { put, send } from "../core.ts";
 import { commit, excessWithIndexes, findFlaw, finishShadow, type Outcome, validate } from "./commit.ts";
 import { type Effects, type Engine, type Execution, type Handled, handledKey, type Sent, type Step } from "./engine.ts";
 import { failureEntry, withoutResult } from "./failure-entries.ts";
-import { cacheNeeds, fetch, shadowNeeds, takeSnapshot } from "./fetching.ts";
+import { fetch, needsOf, takeSnapshot } from "./fetching.ts";
 import { assumeNewValues, hasRunBefore, resolveScope, withIndexWrites } from "./resolving.ts";
 
 const CONFLICTS_MAX = 16;
@@ -50,14 +51,14 @@ function failScope(engine: Engine, step: Step, execution: Execution, failed: Dat
   if (!failure || !execution.verifiesFailures) failExecution(engine, step, execution, reason, detail);
   // The chain's tip may be missing.
   else if (!fetchMissing(engine, step, execution, isAnswer)) {
-    if (!execution.shadow) execution.snapshot = takeSnapshot(engine, execution);
+    if (!execution.at) execution.snapshot = takeSnapshot(engine, execution);
     concludeFailure(engine, step, execution, failure, withoutResult(execution.objects));
   }
 }
 
 /** False when nothing is missing. After an answer it asks only if there is something new to ask for. */
 export function fetchMissing(engine: Engine, step: Step, execution: Execution, isAnswer: boolean): boolean {
-  const needs = execution.shadow ? shadowNeeds(execution) : cacheNeeds(engine, execution);
+  const needs = needsOf(engine, execution);
   if (needs === "stale") {
     failExecution(engine, step, execution, "stale", "a newer epoch has begun");
     return true;
@@ -79,7 +80,7 @@ export function fetchMissing(engine: Engine, step: Step, execution: Execution, i
 }
 
 function run(engine: Engine, step: Step, execution: Execution): void {
-  if (!execution.shadow) execution.snapshot = takeSnapshot(engine, execution);
+  if (!execution.at) execution.snapshot = takeSnapshot(engine, execution);
   const name = `execution-${engine.names++}`;
   execution.running = name;
   engine.running.set(name, execution);
@@ -99,6 +100,7 @@ function run(engine: Engine, step: Step, execution: Execution): void {
     finish(engine, step, execution, { reply: { status: 200, body: "null" }, reads: execution.objects, writes: [] });
     return;
   }
+  const provided = execution.objects.map((object) => ({ object, bytes: bytesOf(object) }));
   put(step, {
     kind: "execute",
     execution: name,
@@ -110,7 +112,7 @@ function run(engine: Engine, step: Step, execution: Execution): void {
     seed: body.seed,
     requestId: body.requestId,
     originalId: execution.shadow?.given?.requestId,
-    provided: execution.objects.map((object) => ({ object, bytes: bytesOf(object) })),
+    provided: body.pin ? [...provided, ...pinnedResults(body)] : provided,
     disposable: execution.disposable,
     verifiesFailures: execution.verifiesFailures,
     deadlineMs: application?.deadlineMsOf(body.operation) ?? LIMITS.defaultDeadlineMs,

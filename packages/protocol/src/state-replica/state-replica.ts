@@ -35,6 +35,7 @@ import { Joiner } from "./joining/joiner.ts";
 import { Supplier } from "./joining/supplier.ts";
 import { AccessLogs } from "./reads/accesses.ts";
 import { DerivedReads } from "./reads/derived-reads.ts";
+import { receivePinRead } from "./reads/pins.ts";
 import { describeObject, sendRecord } from "./reads/describe.ts";
 import { describeChanges } from "./reads/describe-changes.ts";
 import { sendHistory } from "./reads/history.ts";
@@ -309,6 +310,7 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   ticketKey: (replica, step, from, message) => receiveKey(replica, step, from, message),
   answerAgain: (replica, step, _from, message) => answerAgain(replica, step, message),
   readRound: (replica, step, from, { round }) => replica.derivedReads.receive(replica, step, from, round),
+  pinRead: receivePinRead,
   redesignate: (replica, step, _from, message) => redesignate(replica, step, message),
   stream: receiveStream,
   promise: receivePromise,

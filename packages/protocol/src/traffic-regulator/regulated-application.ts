@@ -51,6 +51,8 @@ export interface RegulatedApplication extends ApplicationPort {
   ordinaryInputs?(operation: string, inputText: string, examples: readonly string[], nonce: string): OrdinaryInputs;
   /** The read-only operations whose replies members can compute without an execution server. */
   readonly derivedReads?: ReadonlySet<string>;
+  /** Those of them that query a local index, so that their tickets need a pin. */
+  readonly pinnedReads?: ReadonlySet<string>;
   /** The roles "user" and "anonymous" are those of end users. */
   readonly hasUsers?: boolean;
   /** By object type: differs between two versions if one cannot use the indexes that the other maintains. */

@@ -32,6 +32,7 @@ import { advanceLearning, onSignatureQuestion } from "./learning/index.ts";
 import { noteHeard, onKeyAsked, sendEpochChanges } from "./leases/index.ts";
 import {
   advanceDerivedReads,
+  advancePins,
   chooseHolder,
   isAdmitting,
   judgeAndAct,
@@ -43,6 +44,7 @@ import {
   onForgottenRequest,
   onLeaseConfirmed,
   onOutcomes,
+  onPinned,
   onPrimaryIs,
   onShortcutIs,
   onReadAnswer,
@@ -94,6 +96,7 @@ export function createTrafficRegulator(
     advanceQueue(regulator, admit);
     advanceLearning(regulator);
     advanceDerivedReads(regulator);
+    advancePins(regulator);
     flush(regulator);
     return regulator.step.effects;
   };
@@ -174,6 +177,7 @@ const wakeAt = ({ attribution, learning, lifecycle, logs, step }: RegulatorState
     lifecycle.scheduler.wakeAt(step.now),
     lifecycle.dispatches.wakeAt,
     lifecycle.reads.wakeAt,
+    lifecycle.reads.pinsWakeAt,
     lifecycle.deadlines.next ?? Number.POSITIVE_INFINITY,
     logs.facts.wakeAt(step.now) ?? Number.POSITIVE_INFINITY,
   );
@@ -273,6 +277,7 @@ function routeMessage(
       noteHeard(regulator, from.server);
       if (message.kind === "answer") onAnswer(regulator, from, message);
       else if (message.kind === "readAnswer") onReadAnswer(regulator, from.server, message);
+      else if (message.kind === "pinned") onPinned(regulator, from.server, message);
       else if (message.kind === "askTicketKey") onKeyAsked(regulator, from.server, message);
       else if (message.kind === "askTester") onTesterAsked(regulator, from.server, message);
       else if (message.kind === "refusalReport") {

@@ -15,6 +15,7 @@ import {
   KeyQuota,
   type LifecycleState,
   shed,
+  takePin,
 } from "./lifecycle/index.ts";
 import { RequestLogs } from "./logs/index.ts";
 import { TrafficCounters } from "./traffic.ts";
@@ -75,9 +76,10 @@ export function createRegulatorState(
     attribution: createAttributionState({
       advance: (request, event) => advance(regulator, request, event),
       wait: (request) => enterWaiting(regulator, request),
-      shed: (request) => shed(regulator, request),
+      shed: (request, kind) => shed(regulator, request, kind),
       dispatchWaiting: () => dispatchWaiting(regulator),
       hasSurvivors: (domain) => regulator.lifecycle.survivors.holdsUp(domain),
+      takePin: (subject, order) => takePin(regulator, subject, order),
       exonerated: (requestId) => withdrawLessons(regulator, requestId),
       examplesOf: (record) => regulator.learning.sample.successesOf(record),
       occupancy: () => regulator.lifecycle.scheduler.occupancyAt(regulator.step.now),

@@ -244,6 +244,13 @@ export class ByteReader {
     this.#take(bytes);
   }
 
+  /** Reads the next byte only if it has this value. */
+  skipIf(byte: number): boolean {
+    const isNext = this.#buffer[this.#at] === byte;
+    if (isNext) this.#at++;
+    return isNext;
+  }
+
   u8(): number {
     return this.#buffer[this.#take(1)] as number;
   }

@@ -1,4 +1,5 @@
 /** Derived reads, which members compute without an execution server (docs/internals/protocol.md §3). */
+import type { Pin, VersionReference } from "../change.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId } from "../ids.ts";
 
 /** Reads in one round. @limit Replication */
@@ -55,3 +56,16 @@ export type ReadAnswerMessage = {
   readonly isCurrent: boolean;
   readonly results: readonly { readonly index: number; readonly result: ReadResult }[];
 };
+
+/** Regulator → member: evaluate this read's access list at a read point. No application code runs. */
+export type PinReadMessage = Pick<ReadRound, "cluster" | "epoch" | "point"> & {
+  readonly kind: "pinRead";
+  /** Unique among all regulators. */
+  readonly question: string;
+  readonly read: Omit<DerivedRead, "index" | "requestId">;
+  /** For a dry run: versions to take instead of those at the read point. */
+  readonly at: readonly VersionReference[];
+};
+
+/** Member → regulator. Without a pin, the member declines. */
+export type PinnedMessage = { readonly kind: "pinned"; readonly question: string; readonly pin?: Pin };

@@ -5,7 +5,7 @@ import type { ClusterRange, SlotDecisions } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
 import type { HistoryRead } from "./history.ts";
 import type { GivenStateMessage } from "./dry-run.ts";
-import type { ReadRound } from "./reads.ts";
+import type { PinReadMessage, ReadRound } from "./reads.ts";
 import type {
   FetchSnapshotBytesMessage,
   Horizon,
@@ -195,6 +195,7 @@ export type ToStateReplica =
   | TicketKeyMessage
   | AnswerAgainMessage
   | ReadRoundMessage
+  | PinReadMessage
   | RedesignateMessage
   | StreamMessage
   | PromiseMessage

@@ -25,7 +25,7 @@ const ROWS = {
   },
   "state-replica": {
     "execution-server": ["fetch", "change", "evidence", "shadowResult"],
-    "traffic-regulator": ["ticketKey", "answerAgain", "readRound", "redesignate", "givenState"],
+    "traffic-regulator": ["ticketKey", "answerAgain", "readRound", "pinRead", "redesignate", "givenState"],
     "state-master": [
       "stream",
       "promise",
@@ -44,6 +44,7 @@ const ROWS = {
     "state-replica": [
       "answer",
       "readAnswer",
+      "pinned",
       "askTicketKey",
       "askTester",
       "refusalReport",

@@ -9,7 +9,7 @@ import type { DryRunResult } from "./dry-run.ts";
 import type { DefenceSwitches, SignatureQuestionMessage } from "./learning.ts";
 import type { LoadPolicy } from "./load.ts";
 import type { LogFilter } from "./log-filter.ts";
-import type { ReadAnswerMessage } from "./reads.ts";
+import type { PinnedMessage, ReadAnswerMessage } from "./reads.ts";
 import type { RegulatorQuestionMessage } from "./regulator-queries.ts";
 import type { Horizon } from "./retention.ts";
 import type { ReviewDecision } from "./review.ts";
@@ -328,6 +328,7 @@ export type FactsAcknowledgedMessage = {
 export type ToTrafficRegulator =
   | AnswerMessage
   | ReadAnswerMessage
+  | PinnedMessage
   | AskTicketKeyMessage
   | AskTesterMessage
   | RefusalReportMessage

@@ -59,6 +59,11 @@ const parent = { number: integer, epoch: integer, c1: digest };
 const reference = { object: objectName, ...parent };
 const write = { object: objectName, number: integer, epoch: integer, parent: object(parent), bytes: anyText };
 const link = { cluster, epoch: integer, predecessorSerial: integer, follows: digest };
+const references = listOf(object(reference));
+const pin = object({
+  results: text(LIMITS.pinResultsBytesMax),
+  reads: listOf(object(reference), LIMITS.versionsPerChangeMax),
+});
 const ticketBody = {
   requestId: digest,
   attempt: integer,
@@ -77,10 +82,10 @@ const ticketBody = {
   testers: listOf(name),
   faultsTolerated: integer,
   expiresAt: finite,
+  pin: optional(pin),
 };
 const entries: Shape = (value) => isObject(value) && Object.values(value).every(digest);
 const ticket = { body: object(ticketBody), entries, mastersEntry: optional(digest) };
-const references = listOf(object(reference));
 const links = listOf(object(link));
 const changeRecord = object({
   ticket: object(ticket),
@@ -179,6 +184,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     isCurrent: flag,
     results: listOf(object({ index: integer, result: readResult }), ROUND_READS_MAX),
   }),
+  pinned: object({ question: name, pin: optional(pin) }),
   askTicketKey: object({ regulatorEpoch: integer }),
   askTester: object({ requestId: digest, attempt: integer }),
   refusalReport: object({

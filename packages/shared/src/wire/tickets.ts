@@ -1,7 +1,8 @@
 /** The layout of tickets. The terms are apart from the rest, so that a batch or a dispatch contains them once. */
-import type { Terms, Ticket, TicketBody } from "../change.ts";
+import type { Pin, Terms, Ticket, TicketBody } from "../change.ts";
 import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";
 import type { Digest, ServerName } from "../ids.ts";
+import { LIMITS } from "../limits.ts";
 import {
   MEMBERS_MAX,
   readCluster,
@@ -10,8 +11,11 @@ import {
   readFlag,
   readName,
   readNames,
+  readReference,
   readRequestId,
+  readText,
   writeClusters,
+  writeReference,
 } from "./fields.ts";
 
 export function writeTerms(writer: ByteWriter, terms: Terms): ByteWriter {
@@ -40,31 +44,52 @@ export const readTerms = (reader: ByteReader): Terms => ({
   faultsTolerated: reader.integer(),
 });
 
+/** Precedes a pin. No length begins with this byte, so a ticket without a pin needs no flag. */
+const PIN_TAG = 0xff;
+
+function writePin(writer: ByteWriter, { results, reads }: Pin): void {
+  writer.u8(PIN_TAG).text(results);
+  writer.list(reads, (read) => writeReference(writer, read));
+}
+
+const readPin = (reader: ByteReader): Pin => ({
+  results: readText(reader, LIMITS.pinResultsBytesMax),
+  reads: reader.list(() => readReference(reader), LIMITS.versionsPerChangeMax),
+});
+
 /** The fields that differ from request to request. */
 export function writeRequest(writer: ByteWriter, body: TicketBody): ByteWriter {
-  writer.digest(body.requestId).integer(body.attempt).text(body.operation).digest(body.inputDigest);
+  writer.digest(body.requestId).integer(body.attempt);
+  if (body.pin) writePin(writer, body.pin);
+  writer.text(body.operation).digest(body.inputDigest);
   return writer.text(body.principal).integer(body.now).digest(body.seed).integer(body.expiresAt);
 }
 
-export const readRequest = (reader: ByteReader, terms: Terms): TicketBody => ({
-  requestId: readRequestId(reader),
-  attempt: reader.integer(),
-  operation: readName(reader),
-  applicationVersion: terms.applicationVersion,
-  inputDigest: readDigest(reader),
-  principal: readName(reader),
-  now: reader.integer(),
-  seed: readDigest(reader),
-  readOnly: terms.readOnly,
-  executionServer: terms.executionServer,
-  regulatorEpoch: terms.regulatorEpoch,
-  clusters: terms.clusters,
-  home: terms.home,
-  profile: terms.profile,
-  testers: terms.testers,
-  faultsTolerated: terms.faultsTolerated,
-  expiresAt: reader.integer(),
-});
+export function readRequest(reader: ByteReader, terms: Terms): TicketBody {
+  const requestId = readRequestId(reader);
+  const attempt = reader.integer();
+  const pin = reader.skipIf(PIN_TAG) ? readPin(reader) : undefined;
+  const body = {
+    requestId,
+    attempt,
+    operation: readName(reader),
+    applicationVersion: terms.applicationVersion,
+    inputDigest: readDigest(reader),
+    principal: readName(reader),
+    now: reader.integer(),
+    seed: readDigest(reader),
+    readOnly: terms.readOnly,
+    executionServer: terms.executionServer,
+    regulatorEpoch: terms.regulatorEpoch,
+    clusters: terms.clusters,
+    home: terms.home,
+    profile: terms.profile,
+    testers: terms.testers,
+    faultsTolerated: terms.faultsTolerated,
+    expiresAt: reader.integer(),
+  };
+  return pin ? Object.assign(body, { pin }) : body;
+}
 
 /** `only`: the receiver, which can check no other member's HMAC. */
 export function writeEntries(writer: ByteWriter, { entries }: Ticket, only?: ServerName): void {

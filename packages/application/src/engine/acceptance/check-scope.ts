@@ -3,6 +3,7 @@
  * the change names, which each replica accepted only because they were its newest. So no row can be omitted, added or
  * reordered, and a phantom is a stale read of an index page.
  */
+import { RESULTS_OBJECT } from "@redoubt/shared";
 import type { CheckFailure } from "../../authoring/define-acceptance.ts";
 import { isIndexObject } from "../../model/names/names.ts";
 import { factsOfTicket } from "../../model/names/request-facts.ts";
@@ -49,7 +50,7 @@ function checkIndexes(
   if (derived.kind === "failed") return { check: derived.check, detail: derived.detail };
   const [unreadPage] = derived.missing;
   if (unreadPage !== undefined) return { check: "index", detail: `${name} must update ${unreadPage}, and did not` };
-  const needed = new Set([...scope.reads, ...derived.reads]);
+  const needed = new Set([...scope.reads, ...derived.reads, RESULTS_OBJECT]);
   const outside = record.reads.find(({ object }) => !needed.has(object));
   if (outside) return { check: "access-template", detail: `${name} read ${outside.object}, which is not in its scope` };
   const written = new Map(record.writes.map(({ object, after }) => [object, after]));

@@ -1,4 +1,7 @@
-/** Compares one index or unique entry with the objects of its type. The caller feeds it both from one snapshot. */
+/**
+ * Compares one index or unique entry with the objects of its type. The caller feeds it both from one snapshot. Of a local
+ * index it checks only the records, because each replica audits its own pages.
+ */
 import type { IndexContract, ObjectContract } from "../../model/contract/contract-json.ts";
 import { countName, countsPrefix, holdersPrefix, keyOfObject, treeName } from "../../model/names/names.ts";
 import { jsonEqual } from "../../model/values/json-values.ts";
@@ -50,7 +53,7 @@ export class IndexAudit {
     this.#index = part.kind === "index" ? type.indexes?.[part.stored] : undefined;
     this.recordsPrefix = recordsOf(type, part.stored);
     const prefixOf = this.#index ? countsPrefix : holdersPrefix;
-    this.derivedPrefix = this.#index?.uncounted ? undefined : prefixOf(type.type, part.stored);
+    this.derivedPrefix = this.#index?.uncounted || this.#index?.local ? undefined : prefixOf(type.type, part.stored);
     const tally = (): Tally => new Tally(salt);
     this.#tallies = { entries: tally(), counts: tally(), sums: tally(), values: tally() };
   }
@@ -64,6 +67,7 @@ export class IndexAudit {
       if (holder !== undefined) this.#tallies.values.add(holder, 1n, object);
       return;
     }
+    if (index.local) return;
     for (const entry of entriesOf(index, keyOfObject(object), value)) {
       this.#tallies.entries.add(entry, 1n, object);
       if (index.uncounted) continue;
@@ -98,7 +102,7 @@ export class IndexAudit {
   /** Walks the tree from its root, as queries do. Yields names, and is answered with their values. */
   *walk(pagesPerRead: number): Generator<string[], void, readonly unknown[]> {
     const index = this.#index;
-    if (!index) return;
+    if (!index || index.local) return;
     const tree = treeName(this.#type.type, this.part.stored);
     const [last] = yield [tree + LAST];
     for (const open: Place[] = [{ id: ROOT }]; open.length > 0; ) {

@@ -2,7 +2,16 @@
  * Computes scopes and index writes from stored bytes, in the form that the protocol cores need. No application code
  * runs here.
  */
-import { canonicalJson, fail, type Failure, LIMITS, ok, REPAIR_OPERATION, type Result } from "@redoubt/shared";
+import {
+  canonicalJson,
+  fail,
+  type Failure,
+  LIMITS,
+  ok,
+  REPAIR_OPERATION,
+  RESULTS_OBJECT,
+  type Result,
+} from "@redoubt/shared";
 import {
   type ContractJson,
   objectContractOf,
@@ -24,6 +33,7 @@ import { holderOf } from "../indexes/stored-names.ts";
 import { ParsedObjects, type ParseObject } from "../records/parsed-objects.ts";
 import { evaluateAccess } from "../scope/access.ts";
 import { lookupsOf, subjectOf } from "../scope/lookups.ts";
+import { type RecordedResults, recording, textOfResults } from "../scope/pinned-results.ts";
 import { NOTHING_LINKED, planOf } from "../scope/plan.ts";
 import { type PageResult, resolveScope, type Scope, staticScope } from "../scope/scope.ts";
 import { type KnownRequest, KnownRequests, type TicketFacts } from "./known-requests.ts";
@@ -132,6 +142,31 @@ export class StoredData {
     if (scope.kind === "failed") return failed(scope);
     const access = scope.reads.map((object) => this.#forCores(scope.access.get(object) ?? { object, mode: "read" }));
     return { kind: "resolved", access, scope };
+  }
+
+  /** The results of a read's queries, and the objects that it needs besides them. Undefined if one or a page is unusable. */
+  pin(
+    ticket: TicketFacts & { readonly operation: string },
+    inputText: string,
+    read: ReadBytes,
+    pages: ReadPage,
+  ): { readonly results: string; readonly objects: readonly string[] } | undefined {
+    const operation = operationOf(this.#contract, ticket.operation);
+    if (!operation) return undefined;
+    const request = this.#requests.of(operation, inputText, ticket);
+    const recorded: RecordedResults = {};
+    const scope = resolveScope(request, request.facts, this.#reader(read), this.#queries, pages, recording(recorded));
+    if (scope.kind === "failed" ? scope.check === "index" : scope.missing.length > 0) return undefined;
+    if (scope.kind === "failed") recorded.limit = scope.detail;
+    const results = textOfResults(recorded);
+    // Rows that a query only compared depend on the pages, which differ between replicas.
+    const objects = new Set<string>();
+    this.resolve(ticket, inputText, (object) => {
+      if (object === RESULTS_OBJECT) return results;
+      objects.add(object);
+      return read(object);
+    });
+    return { results, objects: [...objects] };
   }
 
   /** What the policies of these written objects look up, as far as it can be determined with `read`. */

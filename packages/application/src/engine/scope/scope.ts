@@ -3,7 +3,7 @@
  * query and reference. The execution server computes it to run the request, replicas to decide what it may fetch, and testers
  * to judge the change, each on its own versions. It looks at values as they are stored and runs no application code.
  */
-import { fail, LIMITS, ok, type Result } from "@redoubt/shared";
+import { fail, LIMITS, ok, RESULTS_OBJECT, type Result } from "@redoubt/shared";
 import type {
   ContractJson,
   DeclaredMode,
@@ -25,6 +25,7 @@ import type { QueryCache } from "../indexes/query-cache.ts";
 import { type Paging, runQuery } from "../indexes/query.ts";
 import type { ObjectAccess } from "./access.ts";
 import { findsMany, lookUp } from "./look-up.ts";
+import { needsPin, type QueryResults, type RecordedResults, replaying } from "./pinned-results.ts";
 import { type Expression, planOf, type Step } from "./plan.ts";
 import { type PolicyScope, PolicyScopeBuilder } from "./policy-scope.ts";
 
@@ -84,12 +85,16 @@ export function resolveScope(
   read: ReadObject,
   queries?: QueryCache<PageResult>,
   pages?: ReadPage,
+  recorder?: QueryResults,
 ): Scope | DataFailure {
   const reader = new ObjectReader(read, { prefixes: localIndexesOf(request.contract), read: pages });
   const policy = new PolicyScopeBuilder(facts.principal, (object) => reader.get(object));
   const resolver = new Resolver(request, facts, queries, policy);
   try {
-    for (const step of planOf(request.contract, request.operation).steps) resolver.resolve(step, reader);
+    const pinned = !pages && needsPin(request.contract, request.operation) && read(RESULTS_OBJECT);
+    const source = pinned ? replaying(pinned as RecordedResults) : recorder;
+    for (const [position, step] of planOf(request.contract, request.operation).steps.entries())
+      resolver.resolve(step, reader, source ? (run) => source(position, run) : runNow);
   } catch (error) {
     return failureOf(error);
   }
@@ -128,6 +133,11 @@ class InvalidInput extends Error {
 type Unknown = "skipped" | "pending";
 type Selection = readonly unknown[] | Unknown;
 
+/** Runs a query, or gives its pinned result instead. */
+type Querying = (run: () => StepResult | undefined) => StepResult | undefined;
+
+const runNow: Querying = (run) => run();
+
 const isKnown = (selection: Selection): selection is readonly unknown[] => typeof selection !== "string";
 
 class Resolver {
@@ -163,9 +173,9 @@ class Resolver {
     if (this.access.size > LIMITS.objectsPerRequestMax) throw new LimitExceeded();
   }
 
-  resolve(step: Step, reader: ObjectReader): void {
+  resolve(step: Step, reader: ObjectReader, querying: Querying): void {
     const { as } = step.entry;
-    const found = this.#applies(step) ? this.#find(step, reader) : "skipped";
+    const found = this.#applies(step) ? this.#find(step, reader, querying) : "skipped";
     const result = typeof found === "string" ? emptyResult(step) : found;
     const objects = result.kind === "values" ? [] : result.objects;
     for (const object of objects) this.#grant(step, object);
@@ -182,14 +192,18 @@ class Resolver {
     else this.#named.set(as, { value: result.kind === "one" ? (values[0] ?? null) : values });
   }
 
-  #find(step: Step, reader: ObjectReader): StepResult | Unknown {
+  #find(step: Step, reader: ObjectReader, querying: Querying): StepResult | Unknown {
     const { template, type, entry } = step;
     if (template) return this.#objects(step, template);
     if (entry.listed) return listedIn(this.#input, step);
-    if (entry.distinct) {
+    const { distinct } = entry;
+    if (distinct) {
       this.#policy?.addTotal(step, []);
-      const found = runDistinct(reader, type, entry.distinct, this.#cursor(step, 1)?.[0]);
-      return found ? { kind: "values", values: found.values, next: found.next } : "pending";
+      const run = (): StepResult | undefined => {
+        const found = runDistinct(reader, type, distinct, this.#cursor(step, 1)?.[0]);
+        return found && { kind: "values", values: found.values, next: found.next };
+      };
+      return querying(run) ?? "pending";
     }
     const where = new Map<string, readonly unknown[]>();
     for (const [field, expression] of step.where) {
@@ -201,7 +215,7 @@ class Resolver {
       else if (values === "pending" || entry.find) return values;
     }
     if (!entry.find) {
-      const page = this.#query(step, where, reader);
+      const page = querying(() => this.#query(step, where, reader)) ?? "pending";
       if (typeof page !== "string" && (entry.query?.count || entry.query?.sum))
         this.#policy?.addTotal(step, [...where]);
       return page;
@@ -210,9 +224,9 @@ class Resolver {
     return objects ? { kind: findsMany(step) ? "many" : "one", objects } : "pending";
   }
 
-  #query(step: Step, where: ReadonlyMap<string, readonly unknown[]>, reader: ObjectReader): StepResult | Unknown {
+  #query(step: Step, where: ReadonlyMap<string, readonly unknown[]>, reader: ObjectReader): StepResult | undefined {
     const bounds = [this.#select(step.expressions.min), this.#select(step.expressions.max)];
-    if (bounds.includes("pending")) return "pending";
+    if (bounds.includes("pending")) return undefined;
     const [min, max] = bounds.map((bound) => (isKnown(bound) ? (bound[0] ?? undefined) : undefined));
     const { count = false, sum, exclusive, whole } = step.entry.query ?? {};
     const { order, collations } = this.#order(step);
@@ -229,8 +243,8 @@ class Resolver {
       );
     };
     // Few requests share a cursor.
-    if (!this.#queries || query.after) return run() ?? "pending";
-    return this.#queries.of(JSON.stringify([step.type.type, query, whole, [...where]]), reader, run) ?? "pending";
+    if (!this.#queries || query.after) return run();
+    return this.#queries.of(JSON.stringify([step.type.type, query, whole, [...where]]), reader, run);
   }
 
   #objects({ type }: Step, template: Template): StepResult | Unknown {

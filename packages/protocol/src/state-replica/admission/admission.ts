@@ -185,6 +185,8 @@ function checkVersions(
   record: ChangeRecord,
   newestOf: (object: string) => VersionReference,
 ): Admission | undefined {
+  // A pinned read takes effect at its pin's read point, and has been checked to name only the pin's versions.
+  if (record.ticket.body.pin) return undefined;
   for (const read of record.reads) {
     if (!view.keepsObject(read.object)) continue;
     const newest = newestOf(read.object);

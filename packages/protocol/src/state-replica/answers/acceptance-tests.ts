@@ -3,8 +3,9 @@
  * store. Only the new values come from the execution server, and C1 covers them.
  */
 import { type ChangeRecord, membersOf, type Verdict } from "@redoubt/shared";
-import type { AcceptanceTestEffect, TestedRead, TestedWrite } from "../../application-port.ts";
+import type { AcceptanceTestEffect, TestedWrite } from "../../application-port.ts";
 import { judgeBuiltIn } from "../../built-in-verdicts.ts";
+import { pinnedResults } from "../../compose-test.ts";
 import { put } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import type { Needs } from "../storage/object-store.ts";
@@ -30,7 +31,7 @@ export function composeTest(
   needs: Needs,
 ): AcceptanceTestEffect | undefined {
   const { body } = record.ticket;
-  const reads: TestedRead[] = [];
+  const reads = pinnedResults(body);
   const writes: TestedWrite[] = [];
   let isComplete = true;
   for (const read of record.reads) {

@@ -2,10 +2,17 @@
  * Serves objects and the chain tip to an execution server with a valid ticket. A fetch waits until the ticket's epoch is
  * installed, so it sees the same state against which batches of that epoch are judged.
  */
-import { type Digest, type FetchedMessage, type FetchMessage, LIMITS, type ServerName } from "@redoubt/shared";
+import {
+  type Digest,
+  type FetchedMessage,
+  type FetchMessage,
+  LIMITS,
+  type ServerName,
+  sizeOfPin,
+} from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import { DeclaredScope } from "../../declared-scope.ts";
-import { hasRightInput } from "../../well-formed.ts";
+import { hasRightInput, isPinnedIn } from "../../well-formed.ts";
 import { examineTicket, type Refusal, refuse } from "../admission/examination.ts";
 import { sendRefusal } from "../admission/refusals.ts";
 import type { Replica, Step } from "../context.ts";
@@ -32,7 +39,13 @@ const lengthOf = (texts: readonly string[]): number => texts.reduce((sum, text) 
 function charactersOf({ ticket, input, objects, at }: FetchMessage): number {
   const clusters = ticket.body.clusters.reduce((sum, { members }) => sum + 64 + lengthOf(members), 0);
   return (
-    4_096 + input.length + clusters + lengthOf(objects) + lengthOf(at.map(({ object }) => object)) + 128 * at.length
+    4_096 +
+    input.length +
+    clusters +
+    3 * sizeOfPin(ticket.body.pin) +
+    lengthOf(objects) +
+    lengthOf(at.map(({ object }) => object)) +
+    128 * at.length
   );
 }
 
@@ -115,7 +128,10 @@ function answerFetch(
       return;
     }
   }
-  const fetched = composeFetched(replica, message, inScope(replica, message, scope, needs), needs);
+  const { pin } = ticket.body;
+  const fetched = pin
+    ? composeFetched(replica, { ...message, objects: [], at: at.filter(isPinnedIn(pin)) }, () => true, needs)
+    : composeFetched(replica, message, inScope(replica, message, scope, needs), needs);
   if (needs.size === 0) put(step, send("execution-server", from, fetched));
 }
 

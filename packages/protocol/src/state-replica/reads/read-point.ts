@@ -1,5 +1,5 @@
 /** The state as of an earlier batch of the current epoch. Later batches, pending or verified, are ignored. */
-import type { ReadRound, VersionReference } from "@redoubt/shared";
+import { type ReadRound, type VersionReference, ZERO_DIGEST } from "@redoubt/shared";
 import type { ReadPage } from "../../application-port.ts";
 import type { OtherState } from "../indexes/kept-index.ts";
 import { tipOf } from "../storage/clusters.ts";
@@ -7,9 +7,7 @@ import type { Needs } from "../storage/object-store.ts";
 import type { ReplicaStore } from "../storage/store.ts";
 import { bytesOfVersion } from "../storage/versions.ts";
 
-export interface VersionAtPoint {
-  readonly object: string;
-  readonly number: number;
+export interface VersionAtPoint extends VersionReference {
   /** Null: the object does not exist. */
   readonly bytes: string | null;
 }
@@ -25,7 +23,10 @@ export const pagesAt = (store: ReplicaStore, state: PointState, needs: Needs): R
   store.indexes.pagesAt({ changed: state.changed, bytesOf: (object) => state(object, needs)?.bytes });
 
 /** Valid during this step. Undefined if this member lacks the batch, or no longer has all later ones in memory. */
-export function stateAtPoint(store: ReplicaStore, { cluster, epoch, point }: ReadRound): PointState | undefined {
+export function stateAtPoint(
+  store: ReplicaStore,
+  { cluster, epoch, point }: Pick<ReadRound, "cluster" | "epoch" | "point">,
+): PointState | undefined {
   if (store.hasSurvivors(cluster)) return undefined;
   const replaced = new Map<string, VersionReference>();
   for (let digest = tipOf(store.clusters.get(cluster)); digest !== point; ) {
@@ -45,9 +46,11 @@ export function stateAtPoint(store: ReplicaStore, { cluster, epoch, point }: Rea
     const earlier = replaced.get(object);
     if (earlier) {
       const bytes = bytesOfVersion(store, earlier, needs)?.bytes;
-      return bytes === undefined ? undefined : { object, number: earlier.number, bytes };
+      return bytes === undefined
+        ? undefined
+        : { object, number: earlier.number, epoch: earlier.epoch, c1: earlier.c1, bytes };
     }
-    return store.objects.newest(object) ?? { object, number: 0, bytes: null };
+    return store.objects.newest(object) ?? { object, number: 0, epoch: 0, c1: ZERO_DIGEST, bytes: null };
   };
   return Object.assign(state, { changed });
 }

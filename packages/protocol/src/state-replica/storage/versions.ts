@@ -7,10 +7,11 @@ import type { Needs, Newest, ObjectVersion } from "./object-store.ts";
 import type { ReplicaStore } from "./store.ts";
 import { type ChangeEntry, versionOf } from "./stored-batch.ts";
 
-/** Maximum versions to walk back. No honest server asks for older ones. */
-const WALK_MAX = 64;
-/** Index objects are rewritten by many requests, also while a shadow run's worker starts. */
-const INDEX_WALK_MAX = 512;
+/**
+ * Maximum versions to walk back. Many requests may rewrite an object while the worker of a shadow run or a pinned read
+ * starts. No honest server asks for older ones.
+ */
+const WALK_MAX = 512;
 
 const isVersion = (stored: StoredVersion, reference: VersionReference): boolean =>
   stored.number === reference.number &&
@@ -29,7 +30,7 @@ export function findVersion(store: ReplicaStore, reference: VersionReference, ne
   if (pending) return { version: isVersion(pending, reference) ? pending : undefined };
   let version = store.objects.verifiedHead(object)?.stored;
   for (let step = 0; version && version.number > number; step++) {
-    if (step === (object.startsWith("$") ? INDEX_WALK_MAX : WALK_MAX)) return { version: undefined };
+    if (step === WALK_MAX) return { version: undefined };
     const entry = store.byRequest(version.requestId, needs);
     const before: Newest = entry && versionBefore(store, entry, object, needs);
     const older: Newest = before ?? (needs.size > 0 ? undefined : store.atHorizon(object, needs));

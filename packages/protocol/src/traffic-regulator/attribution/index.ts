@@ -96,3 +96,5 @@ export type { SavedStandings } from "./reputations.ts";
 export { type AttributionState, createAttributionState } from "./state.ts";
 export { isByTimeAlone } from "./strikes.ts";
 export { failureModeOf } from "./verified-failures.ts";
+export { needsPin, pinOf } from "./pinning.ts";
+export type { PinOrder } from "./state.ts";

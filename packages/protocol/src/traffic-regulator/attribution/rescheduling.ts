@@ -128,7 +128,8 @@ export function startRuns(regulator: AttributionContext): void {
     const isAccused = request.blame?.direct !== false || request.hasFailedAlone;
     if (isAccused && shadows.activeOf(request.record.clientId) >= RUNS_PER_PRINCIPAL_MAX) continue;
     if (regulator.step.now < (shadows.inconclusive.get(request)?.notBefore ?? 0)) continue;
-    if (startRun(regulator, request) === "noFreshProcess") awaitFreshProcess(regulator, request);
+    const outcome = startRun(regulator, request, () => startRuns(regulator));
+    if (outcome === "noFreshProcess") awaitFreshProcess(regulator, request);
   }
 }
 

@@ -1,5 +1,5 @@
 /** The state that fault attribution owns, and the parts of the regulator that it needs. */
-import type { RequestId } from "@redoubt/shared";
+import type { Pin, PinReadMessage, RequestId } from "@redoubt/shared";
 import type { BaseContext } from "../context.ts";
 import type { Domain, LeasesState } from "../leases/index.ts";
 import type { PendingRequest, RequestEvent, RequestLogs } from "../logs/index.ts";
@@ -20,6 +20,13 @@ import { Suspects } from "./sanctions/suspects.ts";
 import { ShadowRuns } from "./shadow-runs/registry.ts";
 import { Reputations } from "./reputations.ts";
 
+/** What the members are to pin, for an attempt, a shadow run or a dry run. */
+export interface PinOrder extends Pick<PinReadMessage, "read" | "at"> {
+  readonly domain: Domain;
+  /** Tries again to issue the ticket: the pin has arrived, or the members have given none for this long. */
+  resume(failedForMs: number): void;
+}
+
 /** Callbacks through which attribution moves requests on. The creator of this state supplies them. */
 export interface LifecycleCallbacks {
   /** Applies an event to a request. Returns true if its state changed. */
@@ -27,11 +34,13 @@ export interface LifecycleCallbacks {
   /** Queues the request for another dispatch. */
   wait(request: PendingRequest): void;
   /** Answers 503 to a request that has had no attempt, and forgets it. */
-  shed(request: PendingRequest): void;
+  shed(request: PendingRequest, kind?: "unpinned"): void;
   /** Dispatches waiting requests, because capacity may have become free. */
   dispatchWaiting(): void;
   /** True while batches that survived the domain's last settlement are neither verified nor aborted. */
   hasSurvivors(domain: Domain): boolean;
+  /** The pin that has just arrived for this subject. If there is none, the members are asked. */
+  takePin(subject: object, order: PinOrder): Pin | undefined;
   /** A quarantined request has turned out to be no attack. */
   exonerated(requestId: RequestId): void;
   /** Inputs of this request's operation that have succeeded, those of other callers first. */

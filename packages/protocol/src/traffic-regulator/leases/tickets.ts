@@ -2,7 +2,7 @@
  * Issues dispatch tickets (docs/internals/protocol.md §3.1). They are authenticated with one key per replica.
  * The regulator generates new keys in every regulator epoch and does not store them.
  */
-import type { Epoch, Profile, ServerName, Ticket } from "@redoubt/shared";
+import type { Epoch, Pin, Profile, ServerName, Ticket } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
 import { issueTicket } from "../../digests.ts";
 import { faultsToleratedBy, replicationDegree, weakQuorum } from "../../quorum.ts";
@@ -42,6 +42,7 @@ export interface TicketOrder {
   readonly profile: Profile;
   readonly testers: readonly ServerName[];
   readonly expiresAt: number;
+  readonly pin?: Pin | undefined;
 }
 
 export function makeTicket(hasher: Hasher, keys: TicketKeys, order: TicketOrder): Ticket {
@@ -65,7 +66,7 @@ export function makeTicket(hasher: Hasher, keys: TicketKeys, order: TicketOrder)
     faultsTolerated: domain.faultsTolerated,
     expiresAt: order.expiresAt,
   };
-  return issueTicket(hasher, body, (member) => keys.of(member));
+  return issueTicket(hasher, order.pin ? { ...body, pin: order.pin } : body, (member) => keys.of(member));
 }
 
 /**

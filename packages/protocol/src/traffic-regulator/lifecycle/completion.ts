@@ -32,7 +32,8 @@ export function enterEnded(regulator: LifecycleContext, request: PendingRequest)
   clearSuspicion(regulator, request);
   if (ending?.kind === "reply") endVerified(regulator, request, ending);
   else if (ending?.kind === "readFailed") endFailedRead(regulator, request, ending.failure);
-  else if (ending?.kind === "expired" || ending?.kind === "shed") endWithdrawn(regulator, request, ending.kind);
+  else if (ending?.kind === "expired" || ending?.kind === "shed" || ending?.kind === "unpinned")
+    endWithdrawn(regulator, request, ending.kind);
   else endQuarantined(regulator, request, ending?.kind === "held" ? ending.hold : undefined);
   for (const { exchange } of request.exchanges) regulator.logs.exchanges.delete(exchange);
   request.exchanges.length = 0;
@@ -116,15 +117,28 @@ function moveReadPoint({ leases, lifecycle }: LifecycleContext, request: Pending
 const isJournalled = ({ isForReadBatch, survivor }: PendingRequest): boolean =>
   !isForReadBatch || survivor !== undefined;
 
-function endWithdrawn(regulator: LifecycleContext, request: PendingRequest, why: "expired" | "shed"): void {
+const WITHDRAWN_COUNTERS = {
+  expired: "rejected.key-expired",
+  shed: "rejected.lane-full",
+  unpinned: "rejected.overloaded",
+} as const;
+const UNPINNED = "Too few replicas can answer this query at the moment, for example while they build its index.";
+
+function endWithdrawn(
+  regulator: LifecycleContext,
+  request: PendingRequest,
+  why: "expired" | "shed" | "unpinned",
+): void {
   const { requestId, exchanges } = request;
   append(regulator, { kind: "withdrawn", requestId });
   regulator.logs.withdraw(requestId);
-  regulator.traffic.count(why === "expired" ? "rejected.key-expired" : "rejected.lane-full");
+  regulator.traffic.count(WITHDRAWN_COUNTERS[why]);
   const answer =
-    why === "expired"
-      ? expiredResponse(requestId, request.ending?.kind === "expired" && request.ending.isErased === true)
-      : laneFullResponse(regulator, request.record);
+    why === "shed"
+      ? laneFullResponse(regulator, request.record)
+      : why === "expired"
+        ? expiredResponse(requestId, request.ending?.kind === "expired" && request.ending.isErased === true)
+        : problemResponse("overloaded", { requestId, detail: UNPINNED, retryAfterSeconds: 1 });
   noteAnswered(regulator, request, answer.status, why === "expired" ? why : "overloaded");
   for (const { exchange } of exchanges) respond(regulator, exchange, answer);
 }

@@ -2,7 +2,7 @@
  * Paces dispatches, so that requests which arrive while a server is busy reach it together and form one batch
  * (docs/internals/protocol.md §3). A request for an idle server leaves at the end of its step.
  */
-import { type DispatchOrder, type Epoch, LIMITS, type ServerName } from "@redoubt/shared";
+import { type DispatchOrder, type Epoch, LIMITS, type ServerName, sizeOfPin } from "@redoubt/shared";
 import { type BaseContext, sendTo } from "../context.ts";
 import type { Attempt } from "../logs/index.ts";
 
@@ -55,7 +55,7 @@ export class DispatchQueues {
   add(regulator: Context, server: ServerName, order: DispatchOrder): void {
     const queue = this.#of(server);
     queue.orders.push(order);
-    queue.characters += order.input.length;
+    queue.characters += order.input.length + sizeOfPin(order.ticket.body.pin);
     if (queue.orders.length >= LIMITS.batchEntriesMax || queue.characters >= CHARACTERS_MAX)
       this.#send(regulator, server, queue);
   }

@@ -10,7 +10,9 @@ import {
   failureModeOf,
   BATCHED_MAX,
   enterShadowing,
+  needsPin,
   needsShadowRunFirst,
+  pinOf,
   testersOf,
 } from "../attribution/index.ts";
 import { publish } from "../context.ts";
@@ -80,6 +82,10 @@ export function tryDispatch(regulator: LifecycleContext, request: PendingRequest
   if (!disposable && !regulator.lifecycle.survivors.holdsUp(domain) && tryDerivedRead(regulator, request)) return true;
   if (!server || regulator.lifecycle.survivors.holdsUp(domain)) return false;
   if (regulator.attribution.shadows.holdsUp(server.server) || !hasPlace(server, request, disposable)) return false;
+  const isPinned = needsPin(regulator, request);
+  const retry = (): void => void (regulator.lifecycle.waiting.has(request) && tryDispatch(regulator, request));
+  request.pin = isPinned ? pinOf(regulator, request, domain, retry) : undefined;
+  if (isPinned && !request.pin) return false;
   dispatch(regulator, request, domain, server, disposable);
   return true;
 }
@@ -164,6 +170,7 @@ function dispatch(
     profile,
     testers,
     expiresAt: Math.trunc(regulator.step.wall) + timeoutMs,
+    pin: request.pin,
   });
   const order = { ticket, input: record.inputText, disposable, ...failureModeOf(regulator, request) };
   request.current = makeAttempt({

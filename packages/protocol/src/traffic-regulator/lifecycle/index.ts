@@ -36,6 +36,7 @@ export {
   screenConfiguration,
 } from "./pause.ts";
 export { onLeaseConfirmed, onReadAnswer } from "./reads/answers.ts";
+export { advancePins, onPinned, takePin } from "./reads/pins.ts";
 export { advanceDerivedReads } from "./reads/rounds.ts";
 export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";
 export { onTesterAsked } from "./release/designations.ts";

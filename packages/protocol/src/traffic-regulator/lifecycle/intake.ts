@@ -60,6 +60,7 @@ export function makePending(
     readOnly,
     isForReadBatch: readOnly,
     readRounds: 0,
+    pin: undefined,
     clusters: access.clusters,
     home: access.home,
     deadlineMs: application.deadlineMsOf(record.operation),

@@ -77,8 +77,8 @@ export function expire(regulator: LifecycleContext, request: PendingRequest): vo
   advance(regulator, request, "closed");
 }
 
-export function shed(regulator: LifecycleContext, request: PendingRequest): void {
-  request.ending = { kind: "shed" };
+export function shed(regulator: LifecycleContext, request: PendingRequest, kind: "shed" | "unpinned" = "shed"): void {
+  request.ending = { kind };
   advance(regulator, request, "closed");
 }
 

@@ -12,6 +12,7 @@ import type {
   Epoch,
   NotPassed,
   ObjectClusterNumber,
+  Pin,
   ReadFailure,
   RequestId,
   ServerName,
@@ -203,7 +204,8 @@ export type Completion =
   /** It was verified before the window: 410. */
   | { readonly kind: "expired"; readonly isErased?: true }
   /** It waited too long for the suspect lane, and never had an attempt: 503. */
-  | { readonly kind: "shed" };
+  /** It has waited too long: for the suspect lane, or for the members to evaluate its queries. */
+  | { readonly kind: "shed" | "unpinned" };
 
 export interface PendingRequest {
   /** Replaced only when another version takes over the request. */
@@ -218,6 +220,8 @@ export interface PendingRequest {
   isForReadBatch: boolean;
   /** Rounds in which members did not agree on this derived read. */
   readRounds: number;
+  /** The pin of its latest attempt, on which a shadow run repeats it. */
+  pin: Pin | undefined;
   /** Ascending. Both change only with the version. */
   clusters: readonly ObjectClusterNumber[];
   home: ObjectClusterNumber;

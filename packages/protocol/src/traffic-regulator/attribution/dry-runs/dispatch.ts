@@ -1,9 +1,17 @@
 /** Chooses the execution server for a dry run, issues its ticket and sends it. */
+import type { Pin, VersionReference } from "@redoubt/shared";
 import { digestInput, digestTicket, issueTicket } from "../../../digests.ts";
 import { weakQuorum } from "../../../quorum.ts";
 import { shadowRunName } from "../../../shadow-run-name.ts";
 import { sendTo } from "../../context.ts";
-import { chainClusterOf, type ExecutionServer, isUsable, sendTicketKey, verdictsNeeded } from "../../leases/index.ts";
+import {
+  chainClusterOf,
+  type Domain,
+  type ExecutionServer,
+  isUsable,
+  sendTicketKey,
+  verdictsNeeded,
+} from "../../leases/index.ts";
 import { testersOf } from "../misbehaviour/audits.ts";
 import type { AttributionContext } from "../state.ts";
 import type { DryRun, DryRunAttempt } from "./registry.ts";
@@ -21,8 +29,12 @@ export function dispatchDryRun(regulator: AttributionContext, run: DryRun): bool
   if (!wanted || !access.clusters.every((cluster) => isUsable(regulator, placement.domainOf(cluster)))) return false;
   const process = chooseServer(regulator, run);
   if (!process) return false;
-  const attempt = ++run.attempts;
   const domain = placement.domainOf(access.home);
+  const reads = run.attempts === 0 || order.keepsReads ? (order.reads ?? []) : [];
+  const isPinned = !order.given && application.pinnedReads?.has(order.operation) === true;
+  const pin = isPinned ? pinOfDryRun(regulator, run, domain, reads) : undefined;
+  if (isPinned && !pin) return false;
+  const attempt = ++run.attempts;
   const testers = testersOf(regulator, wanted, { domain, requestId, attempt, everybody: true });
   const body = {
     requestId,
@@ -44,13 +56,12 @@ export function dispatchDryRun(regulator: AttributionContext, run: DryRun): bool
     faultsTolerated: domain.faultsTolerated,
     expiresAt: Math.trunc(step.wall + run.deadlineAt - step.now),
   };
-  const ticket = issueTicket(hasher, body, (member) => keys.of(member));
-  const reads = attempt === 1 || order.keepsReads ? (order.reads ?? []) : [];
+  const ticket = issueTicket(hasher, pin ? { ...body, pin } : body, (member) => keys.of(member));
   const mayShareWorker = order.mayShareWorker === true && !isHolder(regulator, process);
   const given = order.given && { given: { ...order.given, mayShareWorker } };
   run.attempt = {
     message: { kind: "shadowRun", run: shadowRunName(body), ticket, input: order.inputText, reads, ...given },
-    ticketDigest: digestTicket(hasher, body),
+    ticketDigest: digestTicket(hasher, ticket.body),
     server: process.server,
     incarnation: process.incarnation,
     sentAt: step.now,
@@ -63,6 +74,21 @@ export function dispatchDryRun(regulator: AttributionContext, run: DryRun): bool
   regulator.traffic.count("dryRuns");
   sendRun(regulator, run.attempt);
   return true;
+}
+
+function pinOfDryRun(
+  { attribution: { callbacks, dryRuns } }: AttributionContext,
+  run: DryRun,
+  domain: Domain,
+  at: readonly VersionReference[],
+): Pin | undefined {
+  const { order, application, now, seed } = run;
+  const { operation, inputText: input, principal } = order;
+  const read = { applicationVersion: application.version, operation, input, principal, now, seed };
+  const resume = (): void => {
+    dryRuns.wakeAt = 0;
+  };
+  return callbacks.takePin(run, { domain, read, at, resume });
 }
 
 /** Testers get a given state from here, because they cannot take it from the execution server. */

@@ -15,6 +15,7 @@ import { note, type PendingRequest } from "../../logs/index.ts";
 import { applicationOf } from "../circuit-breaker/versions.ts";
 import { probeCpu } from "../lateness/index.ts";
 import { testersOf } from "../misbehaviour/audits.ts";
+import { needsPin, pinOf } from "../pinning.ts";
 import type { AttributionContext } from "../state.ts";
 import { verifiesFailures } from "../verified-failures.ts";
 import { ORDER_AGAIN_MS } from "./witnesses.ts";
@@ -34,13 +35,16 @@ const hasCrashedTwice = ({ strikes }: PendingRequest): boolean => strikes.size >
 export function startRun(
   regulator: AttributionContext,
   request: PendingRequest,
+  retry: () => void,
 ): "started" | "waiting" | "noFreshProcess" {
   const { dependencies, wanted } = regulator;
   const { now } = regulator.step;
   const { shadows } = regulator.attribution;
   const domain = domainOf(regulator, request);
   if (!wanted || !isUsable(regulator, domain)) return "waiting";
-  const reads = request.blame?.reads ?? [];
+  const isPinned = needsPin(regulator, request);
+  // The versions of a pinned attempt go only with its results, which a former regulator has not passed on.
+  const reads = isPinned && !request.pin ? [] : (request.blame?.reads ?? []);
   // A run on the newest versions would read those of a surviving batch, which may be an attack's.
   if (reads.length === 0 && regulator.attribution.callbacks.hasSurvivors(domain)) return "waiting";
   const fresh = regulator.leases.servers.live.filter(
@@ -55,6 +59,8 @@ export function startRun(
     shadows.draining.add(server.server);
     return "waiting";
   }
+  const pin = isPinned ? (reads.length > 0 ? request.pin : pinOf(regulator, request, domain, retry)) : undefined;
+  if (isPinned && !pin) return "waiting";
   shadows.stuckSince.delete(request);
   const { profile } = wanted;
   const { record, requestId } = request;
@@ -74,6 +80,7 @@ export function startRun(
     profile,
     testers,
     expiresAt: Math.trunc(regulator.step.wall) + timeoutMs,
+    pin,
   });
   const mode = verifiesFailures(request) && ({ verifiesFailures: true } as const);
   const order = { kind: "shadowRun", run, ticket, input: record.inputText, reads, ...mode } as const;

@@ -1,6 +1,7 @@
 /** The state of the derived reads that are under way. */
-import type { Digest, ReadResult, ServerName } from "@redoubt/shared";
+import type { Digest, Pin, ReadResult, ServerName } from "@redoubt/shared";
 import { AdaptiveTimeout } from "../../../adaptive-timeout.ts";
+import type { PinOrder } from "../../attribution/index.ts";
 import type { Domain } from "../../leases/index.ts";
 import type { PendingRequest } from "../../logs/index.ts";
 import { ReadPoints } from "./read-points.ts";
@@ -36,7 +37,32 @@ export interface MemberRecord {
   isSilent: boolean;
 }
 
+/** A read for which the members are to agree on a pin. */
+export interface PinQuestion {
+  order: PinOrder;
+  /** Its subject has asked for the pin since the members were last asked. */
+  isWanted: boolean;
+  readonly since: number;
+  /** How often the members were asked. */
+  tries: number;
+  /** Undefined while it waits for its turn. */
+  asked: AskedPin | undefined;
+}
+
+export interface AskedPin {
+  readonly id: string;
+  readonly order: PinOrder;
+  /** The digest of each member's pin; undefined if it declined. */
+  readonly answers: Map<ServerName, Digest | undefined>;
+  dueAt: number;
+}
+
 export class DerivedReads {
+  /** By what needs the pin, oldest first. */
+  readonly pinQuestions = new Map<object, PinQuestion>();
+  /** The pins that were agreed on in this step. */
+  readonly pins = new Map<object, { readonly domain: Domain; readonly version: string; readonly pin: Pin }>();
+  pinsWakeAt = Number.POSITIVE_INFINITY;
   readonly points = new ReadPoints();
   readonly rounds = new Map<string, Round>();
   readonly timeout = new AdaptiveTimeout(LATE_MS);
