@@ -18,7 +18,7 @@ import { checkClosings } from "./checkers/masters/closings.ts";
 import { checkEpochExclusion } from "./checkers/masters/epoch-exclusion.ts";
 import { checkFailures } from "./checkers/clients/failures.ts";
 import { checkHorizons } from "./checkers/replicas/horizons.ts";
-import { checkIndexBuild } from "./checkers/index-build.ts";
+import { checkIndexBuild, checkLocalIndexes } from "./checkers/index-build.ts";
 import { checkLearning } from "./checkers/clients/learning.ts";
 import { checkLeases } from "./checkers/masters/leases.ts";
 import { checkTruncations } from "./checkers/masters/truncations.ts";
@@ -51,6 +51,7 @@ import { withConflicts } from "./worlds/attacks/conflicts.ts";
 import { withFailures } from "./worlds/attacks/failures.ts";
 import { crowd } from "./worlds/batches/crowds.ts";
 import { withDerivedReads } from "./worlds/derived-reads.ts";
+import { withLocalIndexes } from "./worlds/local-indexes.ts";
 import { withGreedyCaller, withNarrowWindow } from "./worlds/greedy.ts";
 import { buildingIndexes } from "./worlds/index-builds.ts";
 import { withJoins } from "./worlds/membership/joins.ts";
@@ -111,6 +112,9 @@ const FAILURES_EVERY = 11;
 /** In one seed in this many, the replicas compute the replies of reads. */
 const DERIVED_EVERY = 3;
 
+/** In this share of the board's seeds, the replicas keep the indexes that only reads use. */
+const LOCAL_SHARE = 0.6;
+
 /** One seed in this many has a greedy caller, and one in that many a queue in the regulator during its faults. */
 const GREEDY_EVERY = 29;
 const NARROW_EVERY = 13;
@@ -144,6 +148,7 @@ const CHECKERS: readonly Checker[] = [
   checkLearning,
   checkFailures,
   checkIndexBuild,
+  checkLocalIndexes,
 ];
 
 /**
@@ -198,7 +203,13 @@ export function runSeed(
 }
 
 function vary(plan: WorldPlan): WorldPlan {
-  const served = plan.seed % DERIVED_EVERY === 0 ? withDerivedReads(withService(plan)) : withService(plan);
+  const serving = withService(plan);
+  const isLocal = serving.shape.application === "board" && seededRandom(plan.seed).fork("local").chance(LOCAL_SHARE);
+  const served = isLocal
+    ? withLocalIndexes(serving)
+    : plan.seed % DERIVED_EVERY === 0
+      ? withDerivedReads(serving)
+      : serving;
   const losesDisk = served.faults?.events.some(({ kind }) => kind === "wipe");
   // In the others, an empty replica replays the stream.
   return losesDisk && plan.seed % REPLAY_EVERY !== 0 ? withJoins(served) : served;

@@ -28,6 +28,7 @@ import { FaultInjector } from "./faults/fault-injector.ts";
 import { Intruders } from "./faults/intruders.ts";
 import { BatchWatch } from "./observation/batch-watch.ts";
 import { HolderWatch } from "./observation/holder-watch.ts";
+import { indexRowsOf } from "./observation/index-rows.ts";
 import type { Observation, StoredChange } from "./observation/observation.ts";
 import { QuarantineWatch } from "./observation/quarantine-watch.ts";
 import { TruncationWatch } from "./observation/truncation-watch.ts";
@@ -201,6 +202,7 @@ export class World {
       formerlyStored: this.#formerlyStored,
       ...(this.#hasSnapshots && { heldSnapshots: snapshotsOf(this.#plan.hasher, replicas) }),
       ...(this.#deployment && { deployment: this.#deployment.record }),
+      ...(this.#plan.shape.application === "board" && { indexRows: indexRowsOf(replicas, this.#plan.faultyReplicas) }),
       faultyReplicas: this.#plan.faultyReplicas,
       mayFrame: this.#plan.mayFrame ?? false,
       executionsAfterRejection: this.#quarantines.executionsAfterRejection,

@@ -34,8 +34,8 @@ import {
 } from "@redoubt/protocol";
 import { canonicalJson, composeStored, fail, INDEX_PRINCIPAL, ok, type Verdict } from "@redoubt/shared";
 import type { ExecuteEffect } from "../cluster/workers.ts";
-import { board, type Post } from "./contract.ts";
-import { BOARD_VERSION, boardOf } from "./versions.ts";
+import type { Post } from "./contract.ts";
+import { boardOf } from "./versions.ts";
 
 export interface BoardInput {
   readonly stamp: string;
@@ -48,9 +48,10 @@ export interface BoardInput {
   readonly password?: string;
 }
 
-export const boardGenesis = (): string[] => board().contract.genesis.map(({ object }) => object);
+export const boardGenesis = (version: string): string[] =>
+  boardOf(version).contract.genesis.map(({ object }) => object);
 
-export function boardPort(hasher: Hasher, version = BOARD_VERSION): ApplicationPort {
+export function boardPort(hasher: Hasher, version: string): ApplicationPort {
   const { contract } = boardOf(version);
   const data = new StoredData(contract);
   const genesis = new Map(contract.genesis.map(({ object, value }) => [object, canonicalJson(value)]));

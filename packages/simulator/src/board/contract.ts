@@ -15,6 +15,8 @@ import {
   prepareAcceptance,
   resultsIn,
   secret,
+  withLocalIndexes,
+  withoutLocalPages,
 } from "@redoubt/application/internal";
 import { z } from "zod";
 
@@ -180,18 +182,26 @@ export function withRoutines(contract: ContractJson): AcceptanceApplication {
   return application.value;
 }
 
-/** A second version, all of whose indexes have to be built. It serves clients exactly as the first does. */
-export function secondContract(unique: readonly (readonly string[])[]): ContractJson {
-  const { member, post } = definition.objects;
-  const indexes = { ...post.indexes, byAuthor: { ...post.indexes.byAuthor, sum: ["rank"] } };
-  const objects = { member, post: { ...post, version: 2, reindex: true, indexes, unique } };
-  return compiled({ ...definition, version: 2, objects, genesis: [] });
+/** How a version differs from the plain board. All serve clients alike. */
+export interface Variant {
+  /** `prune` has an index of its own, so that the replicas keep the two that `read` queries. */
+  readonly isLocal: boolean;
+  /** For a second schema version, all of whose indexes have to be built: its unique entries. */
+  readonly unique?: readonly (readonly string[])[];
 }
 
-let prepared: AcceptanceApplication | undefined;
-
-/** Compiled when the first world needs it. */
-export function board(): AcceptanceApplication {
-  prepared ??= withRoutines(compiled(definition));
-  return prepared;
+export function contractOf({ isLocal, unique }: Variant): ContractJson {
+  const { member, post } = definition.objects;
+  const { read, prune } = definition.operations;
+  const own = { by: ["author"], order: ["-rank", "id"] };
+  const byAuthor = { ...post.indexes.byAuthor, ...(unique && { sum: ["rank"] }) };
+  const indexes = { ...post.indexes, byAuthor, ...(isLocal && { own }) };
+  const objects = { member, post: { ...post, indexes, ...(unique && { version: 2, reindex: true, unique }) } };
+  const operations = {
+    ...definition.operations,
+    read: { ...read, access: [{ ...read.access[0], order: ["-rank"] }, read.access[1]] },
+    prune: { ...prune, access: [{ ...prune.access[0], order: isLocal ? own.order : ["-rank"] }] },
+  };
+  const contract = compiled({ ...definition, objects, operations, ...(unique && { version: 2, genesis: [] }) });
+  return isLocal ? withoutLocalPages(withLocalIndexes(contract)) : contract;
 }

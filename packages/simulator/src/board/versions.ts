@@ -1,4 +1,4 @@
-/** The board's versions, and the deployments that lead from the first to another. */
+/** The board's versions, and the deployments that lead from a first one to another. */
 import {
   type AcceptanceApplication,
   type BuildScope,
@@ -7,38 +7,60 @@ import {
   planIndexChange,
   storedTypes,
 } from "@redoubt/application/internal";
-import { board, secondContract, withRoutines } from "./contract.ts";
+import { contractOf, type Variant, withRoutines } from "./contract.ts";
 
-export const BOARD_VERSION = "board";
+/** In the first, all indexes are objects. In the second, the replicas keep those that only reads use. */
+const FIRST_VERSIONS = { board: { isLocal: false }, "board-local": { isLocal: true } } as const;
+export type FirstVersion = keyof typeof FIRST_VERSIONS;
+
+export const firstVersionOf = (shape: { readonly hasLocalIndexes?: boolean }): FirstVersion =>
+  shape.hasLocalIndexes ? "board-local" : "board";
+
+export const isFirstVersion = (version: string): version is FirstVersion => Object.hasOwn(FIRST_VERSIONS, version);
+
 export const BUILD_NUMBER = 1;
 
-/** The unique entries of the second version. Every member has several posts. */
-const UNIQUE = { reindexed: [["code"]], duplicates: [["code"], ["author"]] } as const;
+/** What each deployment changes. Every member has several posts. */
+const TARGETS = {
+  reindexed: (first) => ({ ...first, unique: [["code"]] }),
+  duplicates: (first) => ({ ...first, unique: [["code"], ["author"]] }),
+  "other-kind": ({ isLocal }) => ({ isLocal: !isLocal }),
+} as const satisfies Record<string, (first: Variant) => Variant>;
 
-export type DeploymentName = keyof typeof UNIQUE;
+export type DeploymentName = keyof typeof TARGETS;
 
 export interface BoardDeployment {
+  readonly first: FirstVersion;
   readonly serving: string;
   readonly builder: string;
   readonly scope: BuildScope;
 }
 
 const applications = new Map<string, AcceptanceApplication>();
-const deployments = new Map<DeploymentName, BoardDeployment>();
+const deployments = new Map<string, BoardDeployment>();
 
-export function boardDeployment(name: DeploymentName): BoardDeployment {
-  const known = deployments.get(name);
+export function boardDeployment(first: FirstVersion, name: DeploymentName): BoardDeployment {
+  const serving = `${first}-${name}`;
+  const known = deployments.get(serving);
   if (known) return known;
-  const stored = storedTypes([board().contract]);
-  const change = planIndexChange(stored, secondContract(UNIQUE[name]), BUILD_NUMBER);
+  const stored = storedTypes([boardOf(first).contract]);
+  const change = planIndexChange(stored, contractOf(TARGETS[name](FIRST_VERSIONS[first])), BUILD_NUMBER);
   const scope = buildScopeOf(stored, change, BUILD_NUMBER);
-  const deployment = { serving: `${BOARD_VERSION}-${name}`, builder: `${BOARD_VERSION}-${name}-builder`, scope };
-  applications.set(deployment.serving, withRoutines(change.contract));
+  const deployment = { first, serving, builder: `${serving}-builder`, scope };
+  applications.set(serving, withRoutines(change.contract));
   applications.set(deployment.builder, withRoutines(builderContract(change.contract, scope, BUILD_NUMBER, false)));
-  deployments.set(name, deployment);
+  deployments.set(serving, deployment);
   return deployment;
 }
 
-export const isBoard = (version: string): boolean => version.startsWith(BOARD_VERSION);
+export const isBoard = (version: string): boolean => version.startsWith("board");
 
-export const boardOf = (version: string): AcceptanceApplication => applications.get(version) ?? board();
+/** A first version is compiled when a world needs it. */
+export function boardOf(version: string): AcceptanceApplication {
+  const first = isFirstVersion(version) ? version : "board";
+  const known = applications.get(version) ?? applications.get(first);
+  if (known) return known;
+  const application = withRoutines(contractOf(FIRST_VERSIONS[first]));
+  applications.set(first, application);
+  return application;
+}

@@ -3,7 +3,7 @@
  * Every reply, write, credential and effect must be what the model gives for the client that asked, and every query result
  * must be the model's at some moment while the query was under way.
  */
-import { canonicalJson, type ChangeRecord, failureIn, parseStored } from "@redoubt/shared";
+import { canonicalJson, type ChangeRecord, failureIn, parseStored, REPAIR_OPERATION } from "@redoubt/shared";
 import type { BoardInput } from "../board/application.ts";
 import { BUGGY_RANK, FIRST_POSTS, PAGE, type Post, PRUNED_MAX } from "../board/contract.ts";
 import { isOutcome, isResponseTo } from "../observation/failure-responses.ts";
@@ -18,14 +18,19 @@ export const checkBoard: Checker = (observation) => {
   const violations: Violation[] = [];
   const asked = new Map(observation.operations.map((operation) => [operation.requestId, operation]));
   const states: (readonly Post[])[] = [FIRST_POSTS];
-  const writers: ClientOperation[] = [];
+  const writers: Pick<ClientOperation, "invokedAt" | "completedAt">[] = [];
   const replies = new Map<string | undefined, string>();
   for (const { record, requestId } of verifiedChanges(observation)) {
     const operation = asked.get(requestId);
+    if (record?.ticket.body.operation === REPAIR_OPERATION) {
+      states.push(repaired(states.at(-1) ?? [], record));
+      writers.push({ invokedAt: 0, completedAt: undefined });
+    }
     if (!record || !operation) continue;
     replies.set(requestId, record.reply);
     const { posts, flaw } = apply(states.at(-1) ?? [], operation, record);
-    if (flaw)
+    // A pinned read takes effect before its place in the order. Its moment is checked below.
+    if (flaw && !(record.ticket.body.pin && states.some((earlier) => !apply(earlier, operation, record).flaw)))
       violations.push({ invariant: "I2", detail: `${operation.operation} ${requestId} was accepted with ${flaw}` });
     if (operation.operation === "read") continue;
     states.push(posts);
@@ -54,6 +59,14 @@ export const checkBoard: Checker = (observation) => {
   }
   return violations;
 };
+
+/** From the input, because a part that is sent again writes nothing. */
+function repaired(posts: readonly Post[], { input, reply }: ChangeRecord): readonly Post[] {
+  if ((JSON.parse(reply) as { status: number }).status !== 200) return posts;
+  const { writes } = JSON.parse(input) as { writes: { object: string; value: Post | null }[] };
+  const kept = posts.filter(({ id }) => !writes.some(({ object }) => object === `post/${id}`));
+  return [...kept, ...writes.flatMap(({ value }) => value ?? [])];
+}
 
 function pageOf(posts: readonly Post[], { author, offset = 0 }: BoardInput): string {
   const all = sorted(posts, author);

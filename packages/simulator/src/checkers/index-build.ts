@@ -1,72 +1,111 @@
 /**
  * A deployment that changes the board's indexes ends as its data requires. Afterwards the indexes in use equal a scan of all
- * posts, and nothing is left of the others.
+ * posts, and nothing is left of the others. So does every local index of a correct replica, with or without a deployment.
  */
-import { canonicalJson, parseStored } from "@redoubt/shared";
+import type { IndexContract, ObjectContract } from "@redoubt/application/internal";
+import { canonicalJson, fromUtf8, parseStored } from "@redoubt/shared";
 import type { Post } from "../board/contract.ts";
-import { BOARD_VERSION, BUILD_NUMBER, boardDeployment } from "../board/versions.ts";
-import { type Checker, verifiedChanges } from "../observation/observation.ts";
+import { boardOf } from "../board/versions.ts";
+import { type Checker, type Observation, verifiedChanges } from "../observation/observation.ts";
 
 type Objects = ReadonlyMap<string, unknown>;
+
+const recordsOf = (observation: Observation) => verifiedChanges(observation).flatMap(({ record }) => record ?? []);
+
+const objectsOf = (observation: Observation): Objects =>
+  new Map(
+    recordsOf(observation)
+      .flatMap(({ writes }) => writes)
+      .map(({ object, bytes }) => [object, JSON.parse(parseStored(bytes).text)]),
+  );
 
 export const checkIndexBuild: Checker = (observation) => {
   const { deployment, mayFrame } = observation;
   if (!deployment) return [];
   const { name, outcome, cleanup } = deployment;
+  const { first, serving } = deployment.versions;
   // Enough lying processes can make a step fail, as they can any request.
   if (mayFrame && (outcome === "failed" || cleanup === "failed")) return [];
   if (outcome !== (name === "duplicates" ? "duplicates" : "done") || cleanup !== "done")
     return [
       { invariant: "liveness", detail: `the deployment "${name}" ended as ${outcome}, its cleanup as ${cleanup}` },
     ];
-  const records = verifiedChanges(observation).flatMap(({ record }) => record ?? []);
-  const written = records.flatMap(({ writes }) => writes);
-  const objects = new Map(written.map(({ object, bytes }) => [object, JSON.parse(parseStored(bytes).text) as unknown]));
-  const versions = records
+  const versions = recordsOf(observation)
     .filter(({ writes }) => writes.length > 0)
     .map(({ ticket }) => ticket.body.applicationVersion);
-  const activatedAt = versions.indexOf(boardDeployment(name).serving);
-  const flaws = flawsOf(objects, outcome === "done" ? `~${BUILD_NUMBER}` : "");
-  if (activatedAt >= 0 && versions.includes(BOARD_VERSION, activatedAt))
-    flaws.push("the old version wrote after the new");
+  const activatedAt = versions.indexOf(serving);
+  const type = boardOf(outcome === "done" ? serving : first).contract.objects.post as ObjectContract;
+  const flaws = flawsOf(objectsOf(observation), type);
+  if (activatedAt >= 0 && versions.includes(first, activatedAt)) flaws.push("the old version wrote after the new");
   return flaws.map((detail) => ({ invariant: "I2", detail }));
 };
 
-const withPrefix = (objects: Objects, prefix: string): [string, unknown][] =>
-  [...objects].filter(([object, value]) => object.startsWith(prefix) && value !== null);
-
-function entriesOf(objects: Objects, index: string, id = 0): unknown[] {
-  const page = objects.get(`$index/post.${index}/${id}`) as { entries: unknown[]; children?: number[] } | undefined;
-  return page?.children?.flatMap((child) => entriesOf(objects, index, child)) ?? page?.entries ?? [];
+interface Catalog {
+  readonly indexes: readonly { readonly definition: string; readonly prefix: string; readonly after: string | null }[];
 }
 
-/** `suffix`: of the names in use. */
-function flawsOf(objects: Objects, suffix: string): string[] {
-  const values = (prefix: string): unknown[] => withPrefix(objects, prefix).map(([, value]) => value);
-  const posts = (values("post/") as Post[]).sort(
-    (left, right) => right.rank - left.rank || (left.id < right.id ? -1 : 1),
-  );
-  const groups = [...new Set(posts.map(({ author }) => author))]
-    .sort()
-    .map((author) => posts.filter((post) => post.author === author));
+export const checkLocalIndexes: Checker = (observation) => {
+  const { indexRows } = observation;
+  if (!indexRows) return [];
+  const posts = valuesOf(objectsOf(observation), "post/") as Post[];
+  return [...indexRows].flatMap(([server, rows]) => {
+    const pages: Objects = new Map([...rows].map(([key, row]) => [key, JSON.parse(fromUtf8(row))]));
+    const generation = Math.max(...[...pages.keys()].map((key) => Number.parseInt(key, 10)));
+    const { indexes = [] } = (pages.get(`${generation}x`) ?? {}) as Partial<Catalog>;
+    return indexes.flatMap(({ definition, prefix, after }) => {
+      const { index } = JSON.parse(definition) as { index: IndexContract };
+      const totals = [...pages].flatMap(([key, value]) =>
+        key.length === prefix.length + 40 && key.startsWith(prefix) ? [value] : [],
+      );
+      const isRight = after === null && matchesScan(index, posts, entriesOf(pages, prefix), totals);
+      return isRight ? [] : { invariant: "I2", detail: `${server}: ${definition} differs from a scan of the posts` };
+    });
+  });
+};
+
+const valuesOf = (objects: Objects, prefix: string): unknown[] =>
+  [...objects].flatMap(([object, value]) => (object.startsWith(prefix) && value !== null ? [value] : []));
+
+function entriesOf(objects: Objects, prefix: string, id = 0): unknown[] {
+  const page = objects.get(prefix + id) as { entries: unknown[]; children?: number[] } | undefined;
+  return page?.children?.flatMap((child) => entriesOf(objects, prefix, child)) ?? page?.entries ?? [];
+}
+
+const asSet = (items: readonly unknown[]): string => canonicalJson(items.map((item) => canonicalJson(item)).sort());
+
+/** All of the board's indexes order a group by falling rank, and then by key. */
+function matchesScan(index: IndexContract, posts: readonly Post[], entries: unknown[], totals: unknown[]): boolean {
+  const sorted = posts.toSorted((left, right) => right.rank - left.rank || (left.id < right.id ? -1 : 1));
+  const groupOf = ({ author }: Post): string => (index.by.length > 0 ? author : "");
+  const groups = [...new Set(sorted.map(groupOf))].sort().map((key) => sorted.filter((post) => groupOf(post) === key));
+  const columns = [...index.by, ...index.order.map((field) => field.replace("-", "")), "id"] as (keyof Post)[];
   const totalsOf = (group: Post[]): unknown =>
-    suffix === "" ? group.length : [group.length, String(group.reduce((sum, { rank }) => sum + rank, 0))];
-  const asSet = (items: readonly unknown[]): string[] => items.map((item) => canonicalJson(item)).sort();
-  const unused = ["$index/post.", "$count/post.", "$unique/post."]
-    .flatMap((prefix) => withPrefix(objects, prefix).map(([object]) => object))
-    .filter((object) => object.includes("~") !== (suffix !== ""));
-  const compared: Record<string, readonly [found: unknown, expected: unknown]> = {
-    "the index all": [entriesOf(objects, `all${suffix}`), posts.map(({ rank, id }) => [rank, id])],
-    "the index byAuthor": [
-      entriesOf(objects, `byAuthor${suffix}`),
-      groups.flat().map(({ author, rank, id }) => [author, rank, id]),
-    ],
-    "the count": [values(`$count/post.all${suffix}/`), posts.length > 0 ? [posts.length] : []],
-    "the totals by author": [asSet(values(`$count/post.byAuthor${suffix}/`)), asSet(groups.map(totalsOf))],
-    "the holders of codes": [asSet(values(`$unique/post.code${suffix}/`)), asSet(posts.map(({ id }) => id))],
-    "what is left of unused indexes": [unused, []],
-  };
-  return Object.entries(compared)
-    .filter(([, [found, expected]]) => canonicalJson(found) !== canonicalJson(expected))
-    .map(([what]) => `${what} differs from a scan of the posts`);
+    index.sum ? [group.length, String(group.reduce((sum, { rank }) => sum + rank, 0))] : group.length;
+  return (
+    canonicalJson(entries) === canonicalJson(groups.flat().map((post) => columns.map((column) => post[column]))) &&
+    asSet(totals) === asSet(index.uncounted ? [] : groups.map(totalsOf))
+  );
+}
+
+function flawsOf(objects: Objects, { indexes = {}, uniqueNames }: ObjectContract): string[] {
+  const posts = valuesOf(objects, "post/") as Post[];
+  const holders = `$unique/post.${uniqueNames?.code ?? "code"}/`;
+  const inUse = [holders];
+  const flaws: string[] = [];
+  for (const [name, index] of Object.entries(indexes)) {
+    if (index.local) continue;
+    const [tree, counts] = [`$index/post.${name}/`, `$count/post.${name}/`];
+    inUse.push(tree, counts);
+    if (!matchesScan(index, posts, entriesOf(objects, tree), valuesOf(objects, counts)))
+      flaws.push(`the index ${name} differs from a scan of the posts`);
+  }
+  if (asSet(valuesOf(objects, holders)) !== asSet(posts.map(({ id }) => id)))
+    flaws.push("the holders of codes differ from a scan of the posts");
+  const [left] = [...objects].filter(
+    ([object, value]) =>
+      /^\$(index|count|unique)\/post\./.test(object) &&
+      value !== null &&
+      !inUse.some((each) => object.startsWith(each)),
+  );
+  return left ? [...flaws, `${left[0]} is left of an unused index`] : flaws;
 }

@@ -1,6 +1,6 @@
 /** Builds the cores of a simulated cluster, and holds the few details of their types that the world needs. */
 import type { AdversaryTools } from "@redoubt/adversary";
-import { indexLayoutOf, userOf } from "@redoubt/application/internal";
+import { indexLayoutOf, pinnedReadsOf, userOf } from "@redoubt/application/internal";
 import {
   type ApplicationPort,
   composeReply,
@@ -36,7 +36,7 @@ import {
 } from "@redoubt/shared";
 import { ACCOUNTS, accountName, bankPort, isHeld, ordinaryPayments, paymentProblems, SECOND_VERSION } from "../bank.ts";
 import { boardGenesis, boardPort } from "../board/application.ts";
-import { boardOf } from "../board/versions.ts";
+import { boardOf, firstVersionOf } from "../board/versions.ts";
 import type { StoredChange } from "../observation/observation.ts";
 import type { SeededRandom } from "../random.ts";
 import type { HostCore, HostPlan } from "../runtime/host.ts";
@@ -50,6 +50,8 @@ const OVERLOAD = { running: 2, sustainedMs: 100, requestsMin: 6 };
 export interface ClusterShape {
   /** The application to serve; the bank by default. */
   readonly application?: "board";
+  /** The replicas keep the indexes that only the board's reads use. */
+  readonly hasLocalIndexes?: boolean;
   /** A version of the board with other indexes is deployed. */
   readonly deployment?: DeploymentPlan;
   readonly profile: "optimized" | "basic";
@@ -149,10 +151,10 @@ function drawMemory(random: SeededRandom): ReplicaMemory {
 
 /** Every server has the second version from the start; the regulator admits under it once the manager activates it. */
 const versionsOf = (shape: ClusterShape, hasher: Hasher) => ({
-  application: shape.application === "board" ? boardPort(hasher) : bankPort(hasher),
+  application: shape.application === "board" ? boardPort(hasher, firstVersionOf(shape)) : bankPort(hasher),
   otherVersions: shape.changesVersions
     ? [bankPort(hasher, SECOND_VERSION)]
-    : deployedVersions(shape.deployment).map((version) => boardPort(hasher, version)),
+    : deployedVersions(shape).map((version) => boardPort(hasher, version)),
 });
 
 /** As the regulator sees it. */
@@ -167,11 +169,16 @@ const regulate = (
   }),
   validate: (operation, inputText) => (operation === "pay" ? paymentProblems(inputText) : []),
   derivedReads: new Set(derivesReads ? ["read"] : []),
-  ...(application === "board" && { indexLayout: indexLayoutOf(boardOf(port.version).contract) }),
+  ...(application === "board" && {
+    indexLayout: indexLayoutOf(boardOf(port.version).contract),
+    pinnedReads: pinnedReadsOf(boardOf(port.version).contract),
+  }),
   hasUsers: application === "board" || isPublic === true,
   ...(isPublic && { ordinaryInputs: (_operation: string, inputText: string) => ordinaryPayments(inputText) }),
   genesisObjects:
-    application === "board" ? boardGenesis() : Array.from({ length: ACCOUNTS }, (_, account) => accountName(account)),
+    application === "board"
+      ? boardGenesis(port.version)
+      : Array.from({ length: ACCOUNTS }, (_, account) => accountName(account)),
 });
 
 type Creator = (

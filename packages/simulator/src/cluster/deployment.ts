@@ -24,7 +24,7 @@ import {
   INDEX_DROP_OPERATION,
   INDEX_PRINCIPAL,
 } from "@redoubt/shared";
-import { BOARD_VERSION, type BoardDeployment, boardDeployment, type DeploymentName } from "../board/versions.ts";
+import { type BoardDeployment, boardDeployment, type DeploymentName, firstVersionOf } from "../board/versions.ts";
 import { type SeededRandom, seededRandom } from "../random.ts";
 import type { VirtualTime } from "../runtime/virtual-time.ts";
 import type { SimulatedManager } from "./manager.ts";
@@ -40,7 +40,13 @@ export interface DeploymentPlan {
   readonly firstSwitchMs: number;
 }
 
+interface DeploymentShape {
+  readonly deployment?: DeploymentPlan;
+  readonly hasLocalIndexes?: boolean;
+}
+
 export interface DeploymentRecord {
+  readonly versions: BoardDeployment;
   readonly name: DeploymentName;
   readonly outcome: BuildOutcome["kind"] | undefined;
   readonly cleanup: BuildOutcome["kind"] | undefined;
@@ -54,8 +60,8 @@ interface DeploymentDependencies {
   readonly count: (kind: string) => void;
 }
 
-export function deployedVersions(plan: DeploymentPlan | undefined): string[] {
-  const deployment = plan && boardDeployment(plan.name);
+export function deployedVersions(shape: DeploymentShape): string[] {
+  const deployment = shape.deployment && boardDeployment(firstVersionOf(shape), shape.deployment.name);
   return deployment ? [deployment.serving, deployment.builder] : [];
 }
 
@@ -79,16 +85,16 @@ export class SimulatedDeployment {
   #call: { readonly key: string; readonly answer: Answer } | undefined;
   #onSwitch: Answer | undefined;
 
-  constructor(plan: DeploymentPlan, random: SeededRandom, world: DeploymentDependencies) {
+  constructor(plan: DeploymentPlan, versions: BoardDeployment, random: SeededRandom, world: DeploymentDependencies) {
     this.#plan = plan;
-    this.#versions = boardDeployment(plan.name);
+    this.#versions = versions;
     this.#random = random;
     this.#world = world;
     for (const afterMs of [0, ...plan.crashesMs]) world.time.later(plan.startMs + afterMs, () => this.#begin());
   }
 
   get record(): DeploymentRecord {
-    return { name: this.#plan.name, outcome: this.#outcome, cleanup: this.#cleanup };
+    return { versions: this.#versions, name: this.#plan.name, outcome: this.#outcome, cleanup: this.#cleanup };
   }
 
   get done(): boolean {
@@ -97,7 +103,7 @@ export class SimulatedDeployment {
 
   receive(message: AnyMessage): void {
     if (message.kind !== "applicationStatus" || this.#afterStep === undefined) return;
-    const isAccepted = message.current !== BOARD_VERSION;
+    const isAccepted = message.current !== this.#versions.first;
     if (!isAccepted && message.refusedStep !== this.#afterStep) return;
     this.#world.count(isAccepted ? "indexSwitches" : "indexSwitchesRefused");
     this.#afterStep = undefined;
@@ -115,7 +121,7 @@ export class SimulatedDeployment {
   }
 
   get #choice(): ApplicationChoice {
-    return { order: 1, current: this.#versions.serving, replaces: BOARD_VERSION, trialRequests: 0 };
+    return { order: 1, current: this.#versions.serving, replaces: this.#versions.first, trialRequests: 0 };
   }
 
   /** Also after a crash. */
@@ -199,10 +205,7 @@ export class SimulatedDeployment {
 
 /** Undefined in a world without a deployment. */
 export function deploymentFor(
-  {
-    seed,
-    shape,
-  }: { readonly seed: number; readonly shape: { readonly deployment?: DeploymentPlan; readonly masters: number } },
+  { seed, shape }: { readonly seed: number; readonly shape: DeploymentShape & { readonly masters: number } },
   { time, counts }: { readonly time: VirtualTime; readonly counts: Record<string, number> },
   databases: MasterDatabases,
   manager: SimulatedManager,
@@ -210,13 +213,18 @@ export function deploymentFor(
 ): SimulatedDeployment | undefined {
   if (!shape.deployment) return undefined;
   const random = seededRandom(seed).fork("steps of the deployment");
-  return new SimulatedDeployment(shape.deployment, random, {
-    time,
-    admit: (input) => time.later(random.between(0.05, 2), () => toRegulator(input)),
-    list: (query) => databases.changedObjects(`state-master-${1 + random.below(shape.masters)}`, query),
-    choose: (choice) => manager.choose(choice),
-    count(kind) {
-      counts[kind] = (counts[kind] ?? 0) + 1;
+  return new SimulatedDeployment(
+    shape.deployment,
+    boardDeployment(firstVersionOf(shape), shape.deployment.name),
+    random,
+    {
+      time,
+      admit: (input) => time.later(random.between(0.05, 2), () => toRegulator(input)),
+      list: (query) => databases.changedObjects(`state-master-${1 + random.below(shape.masters)}`, query),
+      choose: (choice) => manager.choose(choice),
+      count(kind) {
+        counts[kind] = (counts[kind] ?? 0) + 1;
+      },
     },
-  });
+  );
 }

@@ -71,6 +71,7 @@ export class SimulatedManager {
   #order = 0;
   /** The choice of a deployment that changes indexes. */
   #deployed: ApplicationChoice | undefined;
+  #pausedFor: number | undefined;
 
   constructor(plan: ManagerPlan, random: SeededRandom, dependencies: ManagerDependencies) {
     this.#plan = plan;
@@ -118,6 +119,12 @@ export class SimulatedManager {
 
   choose(choice: ApplicationChoice | undefined): void {
     this.#deployed = choice;
+    this.#configure();
+  }
+
+  /** Begins the pause of this repair, or ends it. */
+  pauseFor(repair: number | undefined): void {
+    this.#pausedFor = repair;
     this.#configure();
   }
 
@@ -249,6 +256,7 @@ export class SimulatedManager {
       trial: { answers: 5, isDevelopment: false },
       exemptAddresses: [],
       ...(this.#plan.learns ? { switches: { isLearningPaused: false, isBlockingPaused: false } } : {}),
+      ...(this.#pausedFor !== undefined && { pausedFor: this.#pausedFor }),
       ...this.#choice,
     });
   }

@@ -87,3 +87,23 @@ export const DERIVED_READ_ADVERSARIES: readonly SeededAdversaryFactory[] = [
   loyalToFormer,
   ignoredReads,
 ];
+
+/** Leaves a row out of the results that it pins, or pins them as of the previous read point. */
+export const forgedPins: SeededAdversaryFactory = (tools) => {
+  const isStale = chance(tools, 0.5);
+  let points: readonly Digest[] = [];
+  return {
+    id: "R-forged-pin",
+    title: "a replica that forges the results of queries for an execution server",
+    bendArrival(_from, message) {
+      if (message.kind !== "pinRead" || !isStale) return [message];
+      if (message.point !== points[0]) points = [message.point, ...points.slice(0, 1)];
+      return [{ ...message, point: points[1] ?? message.point }];
+    },
+    bendMessage(_to, message) {
+      if (message.kind !== "pinned" || !message.pin || isStale) return [message];
+      const results = message.pin.results.replace(/"objects":\["[^"]*",/, '"objects":[');
+      return [{ ...message, pin: { ...message.pin, results } }];
+    },
+  };
+};

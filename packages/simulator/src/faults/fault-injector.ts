@@ -15,7 +15,7 @@ export interface InjectorDependencies {
   readonly start: (host: Host) => void;
   /** The health monitor detects that an execution server died, and restarts it. */
   readonly executionServerDied: (server: ServerName) => void;
-  readonly manager: Pick<Stage, "wantMembers" | "wantReplicas" | "wantMasters">;
+  readonly manager: Pick<Stage, "wantMembers" | "wantReplicas" | "wantMasters" | "pauseFor">;
   readonly moveLeases: (forMs: number) => void;
   readonly takeOver: Stage["takeOver"];
   readonly arrive: Stage["arrive"];
@@ -112,6 +112,7 @@ export class FaultInjector {
       wantMembers: (count, after) => manager.wantMembers(count, after),
       wantReplicas: (servers) => manager.wantReplicas(servers),
       wantMasters: (servers, failedReplicas) => manager.wantMasters(servers, failedReplicas),
+      pauseFor: (repair) => manager.pauseFor(repair),
       cut: (links) => {
         for (const [from, to] of links) network.cut(from, to);
         return () => {

@@ -85,6 +85,8 @@ export interface Stage {
   readonly wantReplicas: (servers: readonly ServerName[]) => void;
   /** The manager sends the desired set of voting masters once, with the leaving replicas that are down. */
   readonly wantMasters: (servers: readonly ServerName[], failedReplicas?: readonly ServerName[]) => void;
+  /** The manager begins the pause of this repair, or ends it. */
+  readonly pauseFor: (repair: number | undefined) => void;
   /** Kills the process and replaces its disk with an empty one. */
   readonly wipe: (server: ServerName, lastsMs: number) => void;
   readonly crash: (server: ServerName, lastsMs: number, how: "killed" | "power-cut") => void;

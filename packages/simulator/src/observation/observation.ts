@@ -145,6 +145,8 @@ export interface Observation {
   readonly failures?: FailureRecord;
   /** In worlds that change the board's indexes. */
   readonly deployment?: DeploymentRecord;
+  /** In the board's worlds: the rows of each correct replica's local indexes. */
+  readonly indexRows?: ReadonlyMap<ServerName, ReadonlyMap<string, Uint8Array>>;
   readonly accusations?: readonly Accusation[];
   readonly sanctions?: readonly Sanction[];
   /** Earlier states of replicas' disks; the last one of each replica is its disk at the end. */

@@ -29,7 +29,7 @@ const hiding: SeededAdversaryFactory = () => ({
 function deploying(plan: WorldPlan, fixed: Partial<DeploymentPlan>, thinkMs: number, operations: number): WorldPlan {
   const random = seededRandom(plan.seed).fork("deployment");
   const deployment: DeploymentPlan = {
-    name: random.chance(0.2) ? "duplicates" : "reindexed",
+    name: random.chance(0.2) ? "duplicates" : plan.seed % 3 === 0 ? "other-kind" : "reindexed",
     startMs: random.between(50, 800),
     crashesMs: Array.from({ length: random.below(3) }, () => random.between(0, 2_000)),
     firstSwitchMs: random.chance(0.15) ? LATE_SWITCH_MS : random.between(0, 30),
@@ -74,5 +74,6 @@ export const INDEX_BUILD_WORLDS: Readonly<Record<string, (plan: WorldPlan) => Wo
   "index-build-late-switch": calm({ firstSwitchMs: LATE_SWITCH_MS, crashesMs: [] }),
   // The build catches up between two requests, so only the pause keeps the next ones from the old version.
   "index-build-slow-switch": calm({ firstSwitchMs: 3_000, crashesMs: [] }, [], 1_500),
+  "index-build-other-kind": calm({ name: "other-kind" }),
   "index-build-takeover": (plan) => withTakeoverAtSwitch(calm({ startMs: 1_500, crashesMs: [] }, [], 200)(plan)),
 };

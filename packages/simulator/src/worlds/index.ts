@@ -29,6 +29,7 @@ import { releasedThenWithheld, splitVote, withheldAcrossFailover, withheldVote }
 import { DERIVED_READ_WORLDS } from "./derived-reads.ts";
 import { withGreedyCaller, withNarrowWindow } from "./greedy.ts";
 import { INDEX_BUILD_WORLDS } from "./index-builds.ts";
+import { LOCAL_INDEX_WORLDS } from "./local-indexes.ts";
 import { admissions } from "./membership/admissions.ts";
 import { fillingLeader, fillingMajority } from "./membership/filling-masters.ts";
 import { JOIN_WORLDS } from "./membership/joins.ts";
@@ -90,6 +91,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   ...JOIN_WORLDS,
   "joined-survivors": joinedSurvivors,
   "late-batches": lateBatches,
+  ...LOCAL_INDEX_WORLDS,
   ...MINORITY_WORLDS,
   "narrow-window": withNarrowWindow,
   overtaking: overtaken,

@@ -2,7 +2,7 @@
  * I2, I3, I4, I10 from outside: an answered request has exactly one outcome, the answer is that outcome, and a rejected
  * one has no effect.
  */
-import { INDEX_PRINCIPAL } from "@redoubt/shared";
+import { isSystemPrincipal } from "@redoubt/shared";
 import {
   type Checker,
   type ClientOperation,
@@ -23,7 +23,7 @@ export const checkRequests: Checker = (observation) => {
   }
   const asked = new Set<string | undefined>(observation.operations.map(({ requestId }) => requestId));
   for (const { requestId, record } of verifiedChanges(observation)) {
-    const isOwn = record?.ticket.body.operation === "genesis" || record?.ticket.body.principal === INDEX_PRINCIPAL;
+    const isOwn = record?.ticket.body.operation === "genesis" || isSystemPrincipal(record?.ticket.body.principal ?? "");
     if (!asked.has(requestId) && !isOwn)
       violations.push({ invariant: "I2", detail: `request ${requestId} is verified, but no client sent it` });
   }

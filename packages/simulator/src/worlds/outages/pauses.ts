@@ -1,7 +1,7 @@
 /** A standby regulator takes over in a pause, with a copy that may lack it, and the manager does not reach it. */
 import type { RegulatorRecord, StateMaster, TrafficRegulator } from "@redoubt/protocol";
 import { assert } from "@redoubt/shared";
-import { BOARD_VERSION } from "../../board/versions.ts";
+import { isFirstVersion } from "../../board/versions.ts";
 import type { Stage } from "../../faults/faults.ts";
 import type { Host } from "../../runtime/host.ts";
 import { CALM } from "../../runtime/network.ts";
@@ -46,7 +46,7 @@ function pauseForRepair(stage: Stage): void {
 
 function awaitSwitch(stage: Stage): void {
   const version = regulatorOf(stage).applicationVersion;
-  if (version === BOARD_VERSION) stage.later(1, () => awaitSwitch(stage));
+  if (isFirstVersion(version)) stage.later(1, () => awaitSwitch(stage));
   else
     takeOverAlone(stage, stage.lose("regulatorConfiguration"), (decided) =>
       assert(decided > 0 && regulatorOf(stage).applicationVersion === version, "the backup serves the new version"),
