@@ -8,7 +8,7 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { ContractJson, ContractProblem } from "@redoubt/application/internal";
-import { needsHandler, upgradeProblems } from "@redoubt/application/internal";
+import { needsHandler, upgradeProblems, withLocalIndexes, withoutLocalPages } from "@redoubt/application/internal";
 import type { Result } from "@redoubt/shared";
 import { FIRST_SCHEMA_VERSION, fail, ok } from "@redoubt/shared";
 import { APPLICATION_ENVIRONMENT } from "../env.ts";
@@ -58,7 +58,7 @@ export async function evaluateContract(
   const anew = async () =>
     evaluateBundled(code, await sourceTextOf(folder, helperFilesOf(graph, "acceptance.ts")), work);
   const evaluated = await keptStep(entry, code, anew, (result) => result.ok && !dependsOnSources(result.value));
-  return evaluated.ok ? ok({ contract: evaluated.value, graph }) : evaluated;
+  return evaluated.ok ? ok({ contract: withoutLocalPages(withLocalIndexes(evaluated.value)), graph }) : evaluated;
 }
 
 const dependsOnSources = ({ objects }: ContractJson): boolean =>

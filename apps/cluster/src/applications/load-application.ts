@@ -75,10 +75,16 @@ export function verifyBundle(directory: string): ApplicationManifest {
   return manifest;
 }
 
+/** Raise it when the conversion changes, so that each host converts again and all serve the same contract. */
+const CONVERSION = 2;
+
+export const migratedChecksum = (directory: string, text: string): string =>
+  sha256(`${CONVERSION} ${basename(directory)}${text}`);
+
 /** Throws if it is missing, damaged or of another bundle. */
 export function readMigratedContract(directory: string): string {
   const text = readFileSync(join(directory, MIGRATED_CONTRACT), "utf8");
-  if (sha256(basename(directory) + text) !== readFileSync(join(directory, MIGRATED_CHECKSUM), "utf8"))
+  if (migratedChecksum(directory, text) !== readFileSync(join(directory, MIGRATED_CHECKSUM), "utf8"))
     throw new Error(`${join(directory, MIGRATED_CONTRACT)} does not match its checksum`);
   return text;
 }

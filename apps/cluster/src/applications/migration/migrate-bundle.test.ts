@@ -16,6 +16,7 @@ import {
   loadApplication,
   MIGRATED_CHECKSUM,
   MIGRATED_CONTRACT,
+  migratedChecksum,
   SERVED_FILES,
   sha256,
   verifyBundle,
@@ -192,7 +193,7 @@ describe("the migration", () => {
     const { contract } = loadApplication(directory);
     const forged = canonicalJson({ ...contract, title: "Forged" });
     writeFileSync(join(directory, MIGRATED_CONTRACT), forged);
-    writeFileSync(join(directory, MIGRATED_CHECKSUM), sha256(hash + forged));
+    writeFileSync(join(directory, MIGRATED_CHECKSUM), migratedChecksum(directory, forged));
     const [unpacked, fetched] = [testFolder(), testFolder()];
     await unpackBundle(await packBundle(directory), hash, unpacked);
     await fetchBundle({ applications: fetched, node: "b", hash }, (file, offset) =>

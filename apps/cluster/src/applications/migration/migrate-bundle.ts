@@ -3,16 +3,16 @@
  * crash at any point leaves it to be migrated again.
  */
 import { chmodSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { migrateContract } from "@redoubt/application/internal";
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { succeeds } from "../../adapters/try-or.ts";
 import {
   MIGRATED_CHECKSUM,
   MIGRATED_CONTRACT,
+  migratedChecksum,
   readManifest,
   readMigratedContract,
-  sha256,
   verifyBundle,
 } from "../load-application.ts";
 import { acceptanceCodeOf } from "../trusted-code/acceptance-code.ts";
@@ -31,7 +31,7 @@ export function migrateBundle(directory: string): boolean {
   const mode = statSync(join(directory, "contract.json")).mode & 0o777;
   const options = { mode, isShared: true, prepare: (draft: string) => chmodSync(draft, mode) };
   replaceFile(join(directory, MIGRATED_CONTRACT), text, options);
-  replaceFile(join(directory, MIGRATED_CHECKSUM), sha256(basename(directory) + text), options);
+  replaceFile(join(directory, MIGRATED_CHECKSUM), migratedChecksum(directory, text), options);
   return true;
 }
 

@@ -15,6 +15,7 @@ import { typeOfObject } from "../../model/names/names.ts";
 import { withAddressChanges } from "../definition/compile-codes.ts";
 import { compileContract } from "../definition/compile-contract.ts";
 import { collationsOf } from "../definition/compile-scope.ts";
+import { withLocalIndexes } from "../definition/local-indexes.ts";
 import { serializeJsonSchema } from "./serialize-json-schema.ts";
 
 /** Each said what the workers in its bundle could do. The installation's can do all of it. */
@@ -37,7 +38,7 @@ const mapValues = <Value>(values: Readonly<Record<string, Value>>, change: (valu
 export function migrateContract(stored: ContractJson): ContractJson {
   const objects = mapValues(stored.objects, migrateObject);
   const operations = mapValues(stored.operations, (operation) => migrateOperation(operation, objects));
-  const contract = { ...without(stored, CAPABILITIES), objects, operations };
+  const contract = withLocalIndexes({ ...without(stored, CAPABILITIES), objects, operations });
   if (!contract.users) return contract;
   operations[REHASH_OPERATION] ??= rehashOperation();
   return Object.values(operations).some(({ addresses }) => addresses) ? contract : withAddressChanges(contract);
