@@ -16,7 +16,10 @@ export const SERVER_TIMELINE = `CASE WHEN pg_is_in_recovery() THEN '${STANDBY}' 
   (SELECT system_identifier FROM pg_control_system()) || ':' || left(pg_walfile_name(pg_current_wal_lsn()), 8) END`;
 /** What servers answer that forbid or lack those functions. */
 export const NO_TIMELINE_CODES = ["42501", "42883", "0A000", "55000"];
-/** A successor that has been gone for this long is forgotten, because an operator may have gone back to an older copy. */
+/**
+ * An operator may go back to an older copy, so that is used once its successor has been gone for this long. A database with a
+ * stamp must also have been stamped since, which `redoubt database accept` does. A master refills its own from its peers.
+ */
 const SUCCESSOR_MS = 60_000;
 
 /** Both have the form `SYSTEM:TIMELINE`. A promotion keeps the system and raises the timeline. */
@@ -35,13 +38,14 @@ export interface PrimaryCheck {
 
 interface Known {
   hidesTimeline?: boolean;
-  newest?: { readonly timeline: string; readonly seenAtMs: number };
+  isStamped?: boolean;
+  newest?: { readonly timeline: string; readonly revision: number; readonly seenAtMs: number };
 }
 
 interface ServerState {
   readonly readOnly: string;
   readonly timeline?: string;
-  readonly stamped?: string | null;
+  readonly stamp?: { readonly timeline?: string | null; readonly revision: number } | null;
 }
 
 /** By database. All pools of a process share it, so that none works on one server while another checks its successor. */
@@ -52,7 +56,7 @@ async function stateOf(client: pg.ClientBase, known: Known, check: PrimaryCheck)
   const asksTimeline = !known.hidesTimeline;
   const asksStamp = asksTimeline && check.isStamped;
   if (asksTimeline) columns.push(`${SERVER_TIMELINE} AS timeline`);
-  if (asksStamp) columns.push(`(SELECT to_jsonb(s)->>'timeline' FROM "${STAMP_TABLE}" s) AS stamped`);
+  if (asksStamp) columns.push(`(SELECT to_jsonb(s) FROM "${STAMP_TABLE}" s) AS stamp`);
   const query = { text: `SELECT ${columns.join()}`, query_timeout: check.timeoutMs };
   try {
     return (await client.query<ServerState>(query)).rows[0];
@@ -69,13 +73,19 @@ export async function requirePrimary(client: pg.ClientBase, url: string, check: 
   const location = locationOf(url);
   const known = knownDatabases.get(location) ?? {};
   knownDatabases.set(location, known);
-  const { readOnly, timeline, stamped } = (await stateOf(client, known, check)) ?? {};
+  known.isStamped ||= check.isStamped === true;
+  const { readOnly, timeline, stamp } = (await stateOf(client, known, { ...check, isStamped: known.isStamped })) ?? {};
   const refuse = (reason: string): Error => Object.assign(new Error(reason), { code: READ_ONLY });
   if (readOnly === "on" && !check.mayBeReadOnly) throw refuse("it is read-only");
   if (timeline === undefined || timeline === STANDBY) return;
   const { newest } = known;
-  if (newest && isLaterTimeline(newest.timeline, timeline) && performance.now() - newest.seenAtMs < SUCCESSOR_MS)
-    throw refuse("it is a former primary");
-  known.newest = { timeline, seenAtMs: performance.now() };
-  if (isLaterTimeline(timeline, stamped)) throw refuse("it has failed over, and no manager has recovered it yet");
+  const revision = stamp?.revision ?? 0;
+  if (newest && isLaterTimeline(newest.timeline, timeline)) {
+    if (performance.now() - newest.seenAtMs < SUCCESSOR_MS) throw refuse("it is a former primary");
+    if (known.isStamped && revision <= newest.revision)
+      throw refuse("it is a former primary, or an older copy that needs redoubt database accept");
+  }
+  known.newest = { timeline, revision, seenAtMs: performance.now() };
+  if (check.isStamped && isLaterTimeline(timeline, stamp?.timeline))
+    throw refuse("it has failed over, and no manager has recovered it yet");
 }

@@ -3,6 +3,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { isTransient, migrateDeploy, migrationsDirectory, openMasterStore, probePrimary } from "@redoubt/database";
 import { createAuthClient, listenForLogIns } from "@redoubt/database/auth";
+import { StampStore } from "@redoubt/database/examine";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { hasPgBouncer, startPgBouncer } from "../testing/debian-pgbouncer.ts";
 import { type DebianPostgres, hasDebianPostgres, startDebianPostgres } from "../testing/debian-postgres.ts";
@@ -91,5 +92,31 @@ describe("a connection to a former primary is dropped", { timeout: LIMIT_MS }, (
     await standby.promote();
     await probePrimary(urlOf("master", standby.port, primary.port), { timeoutMs: LIMIT_MS });
     expect(await write()).toBe(1n);
+  });
+
+  test("if that has a stamp, however long its successor has been gone, until an operator accepts it", async () => {
+    const { primary, standby } = await pair();
+    const stampAt = async ({ port }: DebianPostgres, revision: number): Promise<void> => {
+      // Another name for the host, because another process does this.
+      const store = new StampStore(`${template.url("auth")}?host=localhost&port=${port}`);
+      await store.replace({ cluster: "one", database: "auth", id: "a", revision }).finally(() => store.close());
+    };
+    const url = urlOf("auth", standby.port, primary.port);
+    const logins = createAuthClient(url);
+    onTestFinished(() => logins.$disconnect());
+    await standby.disconnect(primary);
+    await stampAt(primary, 1);
+    await standby.promote();
+    await stampAt(standby, 2);
+    expect(await logins.session.count()).toBe(0);
+    await standby.stop();
+
+    const now = performance.now.bind(performance);
+    const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + 3_600_000);
+    onTestFinished(() => clock.mockRestore());
+    await expect(probePrimary(url, { timeoutMs: LIMIT_MS })).rejects.toThrow("it is a former primary");
+    await expect(logins.session.count()).rejects.toThrow();
+    await stampAt(primary, 3);
+    expect(await logins.session.count()).toBe(0);
   });
 });
