@@ -41,6 +41,7 @@ import { replaceRunning } from "./launch/replace-running.ts";
 import { awaitFirstReplies, stopOtherRevision } from "./launch/restart-together.ts";
 import { requireRunningSeparated, requireSeparation, warnAboutSeparation } from "./launch/separation.ts";
 import { awaitReady, endDeadCluster, runningAgents, startAgents, stopCluster } from "./launch/start.ts";
+import { strayProcesses } from "./launch/stray-processes.ts";
 import { refuseMissedRotation } from "./launch/join/missed-rotation.ts";
 import { checkFreeSpace, startFailureCause, systemFailure } from "./launch/start-failure.ts";
 import { whileReporting } from "./launch/timeouts.ts";
@@ -209,7 +210,7 @@ async function startStopped(
 
 async function down(request: Request): Promise<unknown> {
   const data = resolve(request.data);
-  if (!existsSync(dataLayout(data).run)) return { ended: 0 };
+  if (!existsSync(dataLayout(data).run) && strayProcesses(data).length === 0) return { ended: 0 };
   const unlock = await lockFolder(data, "down", print);
   try {
     return { ended: await withProgress(print, () => stopCluster(data), "stopping the cluster") };

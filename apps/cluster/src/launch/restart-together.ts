@@ -19,6 +19,7 @@ import { readLinkIdentity } from "../runtime/server-process.ts";
 import { ranOtherRevision } from "./build.ts";
 import { probe } from "./readiness/probe.ts";
 import { namesOf, printExitReason, runningAgents } from "./start.ts";
+import { strayProcesses } from "./stray-processes.ts";
 import { PROGRESS_PERIOD_MS } from "./timeouts.ts";
 
 const POLL_MS = 250;
@@ -112,6 +113,10 @@ async function stopProcesses({ data }: Restart): Promise<void> {
     GRACE_MS,
   );
   await stopAll(running(), 0);
+  await stopAll(
+    strayProcesses(data).filter(({ name }) => name !== "postgres"),
+    0,
+  );
 }
 
 /**

@@ -29,6 +29,7 @@ import { CrashLoopError, CrashWatch } from "./readiness/crash-watch.ts";
 import { probe } from "./readiness/probe.ts";
 import { RunningCluster } from "./running-cluster.ts";
 import { lastErrorOf } from "./start-failure.ts";
+import { strayProcesses } from "./stray-processes.ts";
 import { timeoutUsed, processorPressure, stillAt, PROGRESS_PERIOD_MS } from "./timeouts.ts";
 
 /** The recorded agents of a data folder, and their keeper. */
@@ -54,10 +55,24 @@ export function printExitReason(data: string): void {
 
 export async function endDeadCluster(data: string, print: (line: string) => void): Promise<void> {
   printExitReason(data);
-  const { ended, surviving } = await endLeftovers(dataLayout(data).run, { graceMs: 3_000 });
-  if (ended.length > 0) print(`killed ${ended.length} processes left over from a crashed cluster`);
-  if (surviving.length > 0)
-    throw new RefusedError(`these processes of the previous cluster cannot be stopped: ${namesOf(surviving)}`);
+  const ended = await endProcesses(data, 3_000);
+  if (ended > 0) print(`killed ${ended} processes left over from a crashed cluster`);
+}
+
+/** Resolves with the number of stopped processes, and only after a search has found none left. */
+async function endProcesses(data: string, graceMs: number): Promise<number> {
+  const { run } = dataLayout(data);
+  let count = 0;
+  // A process that was starting while the others were stopped is caught in the next round.
+  for (let round = 1; ; round++) {
+    count += (await endLeftovers(run, { graceMs })).ended.length;
+    const strays = strayProcesses(data);
+    const left = [...listProcessRecords(run).filter((each) => each.pid !== process.pid && isAlive(each)), ...strays];
+    if (left.length === 0) return count;
+    if (round === KILL_ROUNDS_MAX)
+      throw new RefusedError(`these processes have not exited although they were killed: ${namesOf(left)}`);
+    count += (await Promise.all(strays.map((stray) => stop(stray, { graceMs })))).filter(Boolean).length;
+  }
 }
 
 export const namesOf = (records: readonly ProcessRecord[]): string =>
@@ -168,21 +183,12 @@ export async function awaitReady(
 /** Stops all processes of the cluster, agents first so that nothing is restarted. */
 export async function stopCluster(data: string): Promise<number> {
   const layout = dataLayout(data);
-  if (!existsSync(layout.run)) return 0;
   // Without a free inode, a file that only a running cluster needs becomes the marker.
   if (!tryWrite(() => printExitReason(data)) && existsSync(buildFile(data)))
     tryWrite(() => renameSync(buildFile(data), layout.ending));
   const agents = agentRecords(data);
   await Promise.all(agents.map((record) => stop(record, { graceMs: 3_000 })));
-  let count = agents.length;
-  // A process that was starting while the others were stopped is caught in the next round.
-  for (let round = 1; round <= KILL_ROUNDS_MAX; round++) {
-    const { ended, surviving } = await endLeftovers(layout.run, { graceMs: 15_000 });
-    count += ended.length;
-    if (ended.length === 0 && surviving.length > 0)
-      throw new RefusedError(`these processes have not exited although they were killed: ${namesOf(surviving)}`);
-    if (ended.length === 0) break;
-  }
+  const count = agents.length + (await endProcesses(data, 15_000));
   for (const file of [layout.endpoints, layout.lastGoodCertificate]) tryWrite(() => rmSync(file, { force: true }));
   return count;
 }

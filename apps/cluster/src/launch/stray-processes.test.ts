@@ -1,0 +1,46 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
+import { writeServerEnvironment } from "../env.ts";
+import { endDeadCluster, stopCluster } from "./start.ts";
+
+const scratch = useScratch();
+
+function folder(...path: string[]): string {
+  mkdirSync(join(scratch.path, ...path), { recursive: true });
+  return join(scratch.path, ...path);
+}
+
+async function started(options: { env?: Record<string, string>; cwd?: string }, program = "/bin/cat") {
+  const child = spawn(program, { detached: true, ...options });
+  onTestFinished(() => void child.kill());
+  await once(child, "spawn");
+  return child;
+}
+
+function agentOf(data: string): Promise<ChildProcess> {
+  const node = { cluster: "one", node: "node-1", server: "node-1", address: "127.0.0.1", port: 1, incarnation: "1" };
+  return started({
+    env: writeServerEnvironment({ ...node, component: "node-agent", data, settings: {}, logLevel: "info" }),
+  });
+}
+
+test.each([
+  ["a stop", stopCluster],
+  ["a start", (data: string) => endDeadCluster(data, () => undefined)],
+])("%s ends the folder's processes that have no record, and no others", async (_, end) => {
+  const [data, database] = [folder("data"), folder("data", "postgres")];
+  symlinkSync(data, join(scratch.path, "link"));
+  copyFileSync("/bin/cat", join(scratch.path, "postgres"));
+  const postgres = await started({ cwd: database }, join(scratch.path, "postgres"));
+  writeFileSync(join(database, "postmaster.pid"), `${postgres.pid}\n`);
+  const strays = [await agentOf(data), await agentOf(join(scratch.path, "link")), postgres];
+  const shell = await started({ cwd: database, env: { REDOUBT_DATA: data } });
+  const others = [await agentOf(folder("data-2")), shell];
+  await end(data);
+  await vi.waitFor(() => expect(strays.map(({ signalCode }) => signalCode)).toEqual(strays.map(() => "SIGTERM")));
+  expect(others.map(({ signalCode }) => signalCode)).toEqual([null, null]);
+});
