@@ -2,6 +2,7 @@
  * Revokes the credentials in a database that has gone back in time, and so cannot tell which have been revoked since. It works on
  * the tables of every release, before their migration.
  */
+import { REVOKED_BY_RESTORE } from "@redoubt/shared";
 import { connectClient } from "./connection.ts";
 import { TimedClient } from "./timed-client.ts";
 
@@ -14,6 +15,7 @@ const STATEMENTS = {
   jwks: "DELETE FROM jwks",
   account: "UPDATE account SET password = NULL",
   passkey: "DELETE FROM passkey",
+  user: `UPDATE "user" SET "banReason" = '${REVOKED_BY_RESTORE}' WHERE banned IS NOT TRUE`,
   ApiToken: `UPDATE "ApiToken" SET "revokedAt" = now() WHERE "revokedAt" IS NULL`,
   // The clients stay, with their roles and idempotency keys, and have a hash that no known key has.
   Client: `UPDATE "Client" SET "keyHash" = coalesce($1::jsonb ->> "keyHash", encode(sha256(uuid_send(gen_random_uuid())), 'hex'))`,
@@ -23,7 +25,8 @@ const STATEMENTS = {
 const TABLES = {
   /** With password links, and the keys that sign the console's tokens. */
   sessions: ["session", "verification", "jwks"],
-  passwords: ["account", "passkey"],
+  /** With passkeys, and admission by single sign-on. */
+  passwords: ["account", "passkey", "user"],
   tokens: ["ApiToken"],
   keys: ["Client", "ClusterSetting"],
 } as const;

@@ -21,7 +21,7 @@ const KINDS: Readonly<Record<string, readonly CredentialKind[]>> = {
 const CONSEQUENCES: Readonly<Record<CredentialKind, string>> = {
   sessions: "all console sessions and password links have ended",
   passwords:
-    "console passwords and passkeys are removed: run redoubt user password EMAIL for those who should have access",
+    "console passwords and passkeys are removed: run redoubt user password EMAIL for those who should have access, or redoubt user enable EMAIL if they use single sign-on",
   tokens: "all API tokens are revoked: create new ones with redoubt token add",
   keys: "all client keys are revoked: run redoubt client rotate NAME for those that should have access",
 };

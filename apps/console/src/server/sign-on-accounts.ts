@@ -1,13 +1,13 @@
 /** Decides whether a user of the identity provider is admitted, and in which role. */
-import type { SingleSignOnSettings } from "@redoubt/shared";
+import { REVOKED_BY_RESTORE, type SingleSignOnSettings } from "@redoubt/shared";
 import type { Account, AuthContext, User } from "better-auth";
 import type { ProviderPerson } from "./identity-provider";
 
 type InternalAdapter = AuthContext["internalAdapter"];
-type Person = User & { readonly role?: string | null };
+type Person = User & { readonly role?: string | null; readonly banReason?: string | null };
 
 /** The error codes that the login page reads from its URL. */
-export type SignOnProblem = "provider" | "refused" | "late" | "unverified" | "uninvited" | "disabled";
+export type SignOnProblem = "provider" | "refused" | "late" | "unverified" | "uninvited" | "revoked" | "disabled";
 
 export class Refused extends Error {
   readonly problem: SignOnProblem;
@@ -31,8 +31,20 @@ const INVITED = "invited";
 const CLAIM = "claim";
 const isByClaim = ({ scope }: Account): boolean => scope?.split(":")[0] === CLAIM;
 
-/** Matches the user by the provider's stable subject ID, or on first login by a verified e-mail address. */
+/** Refuses a user whose access a restore has revoked, because the backup cannot know who was disabled since. */
 export async function admit(
+  accounts: InternalAdapter,
+  settings: SingleSignOnSettings,
+  person: ProviderPerson,
+): Promise<Admission> {
+  const admission = await match(accounts, settings, person);
+  const { email, banReason } = admission.user;
+  if (banReason === REVOKED_BY_RESTORE) throw new Refused("revoked", `${email} has not been enabled since the restore`);
+  return admission;
+}
+
+/** Matches the user by the provider's stable subject ID, or on first login by a verified e-mail address. */
+async function match(
   accounts: InternalAdapter,
   settings: SingleSignOnSettings,
   person: ProviderPerson,
@@ -49,7 +61,15 @@ export async function admit(
   // A new subject ID or issuer must not turn a user whom a claim admitted into an invited one.
   const isInvited = existing !== undefined && !(await accounts.findAccounts(existing.id)).some(isByClaim);
   if (!isInvited && role === undefined) throw new Refused("uninvited", `${email} was not invited`);
-  const newcomer = { email, name: name || email, emailVerified: true, role };
+  // Someone who is missing from the backup may have been disabled too, so newcomers wait while others do.
+  const isRestored = (await accounts.countTotalUsers([{ field: "banReason", value: REVOKED_BY_RESTORE }])) > 0;
+  const newcomer = {
+    email,
+    name: name || email,
+    emailVerified: true,
+    role,
+    ...(isRestored && { banReason: REVOKED_BY_RESTORE }),
+  };
   const user = existing ?? (await accounts.createUser(newcomer, { method: "sso" }));
   const linked = await accounts.linkAccount({ ...key, userId: user.id, scope: isInvited ? INVITED : CLAIM });
   return isInvited ? { user } : followClaim(accounts, linked, user, role);

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { SingleSignOnSettings } from "@redoubt/shared";
+import { REVOKED_BY_RESTORE, type SingleSignOnSettings } from "@redoubt/shared";
 import { betterAuth } from "better-auth";
 import { memoryAdapter } from "better-auth/adapters/memory";
 import { admin } from "better-auth/plugins/admin";
@@ -255,4 +255,19 @@ test("the first value that the settings name decides the role", () => {
   expect(roleFrom({ claim: "groups", roles }, { groups: ["toString"] })).toBeUndefined();
   expect(roleFrom({ claim: "groups", roles }, {})).toBeUndefined();
   expect(roleFrom({}, { groups: ["security"] })).toBeUndefined();
+});
+
+test("after a restore, neither a user of the backup nor a newcomer gets in until an administrator enables them", async () => {
+  settings = { issuer: provider.issuer, ...provider.client, claim: "groups", roles: { operations: "operator" } };
+  const { internalAdapter } = await auth.$context;
+  const mark = async (email: string, banReason: string | null) =>
+    internalAdapter.updateUser((await userAt(email))?.id ?? "", { banReason });
+  await invite("ada@example.org");
+  await invite("gus@example.org");
+  expect(await logIn("ada")).toBe("/audit");
+  for (const name of ["ada", "gus"]) await mark(`${name}@example.org`, REVOKED_BY_RESTORE);
+  for (const name of ["ada", "gus", "ben"]) expect(await logIn(name), name).toBe("/login?problem=revoked");
+  expect(told.at(-1)).toBe("single sign-on: ben@example.org has not been enabled since the restore");
+  await mark("ben@example.org", null);
+  expect([await logIn("ben"), await logIn("ada")]).toEqual(["/audit", "/login?problem=revoked"]);
 });

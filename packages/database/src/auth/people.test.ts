@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { revokeCredentials } from "../credentials.ts";
 import { usePostgres } from "../testing/postgres.test-support.ts";
 import { startTimeoutMs } from "../testing/test-postgres.ts";
 import { type AuthClient, AuthPeople, createAuthClient } from "./index.ts";
@@ -7,12 +8,14 @@ import { type AuthClient, AuthPeople, createAuthClient } from "./index.ts";
 const postgres = usePostgres();
 let client: AuthClient;
 let people: AuthPeople;
+let url: string;
 
 const now = new Date("2026-01-02T03:04:05.678Z");
 const later = (seconds: number) => new Date(now.getTime() + seconds * 1000);
 
 beforeAll(async () => {
-  client = createAuthClient(await postgres.database("auth"));
+  url = await postgres.database("auth");
+  client = createAuthClient(url);
   people = new AuthPeople(client);
 }, startTimeoutMs);
 
@@ -99,4 +102,16 @@ test("without the second factor the password is enough again", async () => {
   expect(await people.removeSecondFactor(email)).toBe("done");
   expect(await people.list(now)).toMatchObject([{ hasSecondFactor: false }]);
   expect(await client.twoFactor.count()).toBe(0);
+});
+
+test("a restore revokes each user's access, until that user is enabled or gets a link", async () => {
+  const [ada, ben, , dan] = await Promise.all(["ada", "ben", "cy", "dan"].map((name) => joined(name, "admin")));
+  await people.disable(dan as string, "left");
+  await revokeCredentials(url, ["passwords"]);
+  const revoked = async () => (await people.list(now)).filter(({ isRevoked }) => isRevoked).map(({ name }) => name);
+  expect(await revoked()).toEqual(["ada", "ben", "cy"]);
+  await people.enable(ada as string);
+  for (const email of [ben, dan]) await people.openLink(email as string, later(60));
+  expect(await revoked()).toEqual(["cy"]);
+  expect((await people.list(now)).map(({ isDisabled }) => isDisabled)).toEqual([false, false, false, true]);
 });

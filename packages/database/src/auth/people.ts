@@ -3,6 +3,7 @@
  * This file adds and removes users, and issues the links with which better-auth lets them choose a password.
  */
 import { createHash, randomBytes, randomUUID } from "node:crypto";
+import { REVOKED_BY_RESTORE } from "@redoubt/shared";
 import type { AuthClient } from "./client.ts";
 
 export interface PersonRow {
@@ -13,6 +14,8 @@ export interface PersonRow {
   /** Has chosen a password. */
   readonly hasJoined: boolean;
   readonly isDisabled: boolean;
+  /** A restore has revoked their access. */
+  readonly isRevoked: boolean;
   readonly hasSecondFactor: boolean;
   /** The expiry of the newest unused link; null if there is none. */
   readonly linkUntil: Date | null;
@@ -75,6 +78,7 @@ export class AuthPeople {
       createdAt: user.createdAt,
       hasJoined: user.accounts.length > 0,
       isDisabled: user.banned === true && (user.banExpires === null || user.banExpires > now),
+      isRevoked: user.banReason === REVOKED_BY_RESTORE,
       hasSecondFactor: user.twoFactorEnabled === true,
       linkUntil: linkEnds.get(user.id) ?? null,
       sessions: user.sessions.map(({ id, ipAddress, userAgent, createdAt, expiresAt }) => ({
@@ -95,7 +99,7 @@ export class AuthPeople {
   }
 
   /**
-   * A token by which the person chooses a password, once; links made before are void.
+   * A token by which the person chooses a password, once; links made before are void. It ends a revocation by a restore.
    * @returns undefined for nobody
    */
   async openLink(email: string, until: Date, by = "local"): Promise<string | undefined> {
@@ -106,6 +110,7 @@ export class AuthPeople {
     await this.#client.$transaction([
       this.#client.verification.deleteMany({ where: { value: id } }),
       this.#client.verification.create({ data: link }),
+      this.#client.user.updateMany({ where: { id, banReason: REVOKED_BY_RESTORE }, data: { banReason: null } }),
     ]);
     return token;
   }

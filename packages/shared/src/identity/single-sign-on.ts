@@ -47,3 +47,9 @@ export type SingleSignOnSettings = z.infer<typeof singleSignOnSchema>;
 export const SINGLE_SIGN_ON_CALLBACK = "/api/auth/single-sign-on/callback";
 /** File name in the data folder's secrets directory. */
 export const SINGLE_SIGN_ON_FILE = "single-sign-on.json";
+
+/**
+ * The `banReason` of a console user who is not disabled, but whose access a restore has revoked. Single sign-on refuses such a
+ * user until an administrator enables them or issues a password link. Unlike a disabled user, they still get their alerts.
+ */
+export const REVOKED_BY_RESTORE = "revoked by a restore";

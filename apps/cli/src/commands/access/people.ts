@@ -105,8 +105,11 @@ function registerAccess(people: Command): void {
     .option("--reason <text>", "reason to record in the audit log", "disabled from the command line")
     .option("--hand-over-to <email>", "give all their subscriptions to this user; the addresses keep getting alerts")
     .action(disable);
-  order(people.command("enable <email>").description("enable a disabled user"), ({ people: orders }, email) =>
-    orders.enable.mutate({ email }),
+  order(
+    people
+      .command("enable <email>")
+      .description("enable a user who is disabled, or whose access a restore has revoked"),
+    ({ people: orders }, email) => orders.enable.mutate({ email }),
   );
   order(
     people

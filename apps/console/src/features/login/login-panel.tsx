@@ -23,6 +23,7 @@ const signOnSentences: Readonly<Record<string, string>> = {
   late: "The log-in timed out or was started in another browser. Try again.",
   unverified: "Your identity provider did not supply a verified e-mail address. Ask its administrator.",
   uninvited: "You have not been invited to this console. Ask an administrator.",
+  revoked: "This cluster was restored from a backup. Ask an administrator to enable your account.",
   disabled: "Your account is disabled. Ask an administrator.",
 };
 

@@ -19,7 +19,8 @@ const LinkDialog: PersonDialog = ({ person, onClose }) => <PasswordLinkDialog em
 function ordersFor(person: Person, isSelf: boolean): readonly (readonly [string, PersonDialog])[] {
   const isDisabled = person.state === "disabled";
   return [
-    ...(isDisabled ? [["Enable…", EnableDialog] as const] : [["New password link…", LinkDialog] as const]),
+    ...(isDisabled || person.state === "revoked" ? [["Enable…", EnableDialog] as const] : []),
+    ...(isDisabled ? [] : [["New password link…", LinkDialog] as const]),
     ["Change role…", RoleDialog],
     ...(person.hasSecondFactor ? [["Reset second factor…", SecondFactorDialog] as const] : []),
     ...(person.sessions.length > 0 ? [["Log out everywhere…", LogOutDialog] as const] : []),
@@ -77,6 +78,7 @@ export function PeopleTable({ people }: { people: readonly Person[] }) {
 function StateOf({ person: { state, linkUntil } }: { person: Person }) {
   if (state === "active") return <Status tone="good">active</Status>;
   if (state === "disabled") return <Status tone="bad">disabled</Status>;
+  if (state === "revoked") return <Status tone="warn">revoked by a restore</Status>;
   if (linkUntil === null) return <Status tone="warn">invitation expired</Status>;
   return (
     <Status tone="accent">

@@ -139,7 +139,7 @@ function personOf(row: PersonRow): Person {
     email: row.email,
     name: row.name,
     role: roles.find((role) => role === row.role) ?? "viewer",
-    state: row.isDisabled ? "disabled" : row.hasJoined ? "active" : "invited",
+    state: row.isDisabled ? "disabled" : row.isRevoked ? "revoked" : row.hasJoined ? "active" : "invited",
     hasSecondFactor: row.hasSecondFactor,
     since: row.createdAt.toISOString(),
     linkUntil: row.linkUntil?.toISOString() ?? null,

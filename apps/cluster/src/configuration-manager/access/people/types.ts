@@ -15,8 +15,8 @@ export interface Person {
   email: string;
   name: string;
   role: Role;
-  /** `invited`: has not chosen a password yet. */
-  state: "invited" | "active" | "disabled";
+  /** `invited`: has not chosen a password yet. `revoked`: by a restore, until the user is enabled or gets a password link. */
+  state: "invited" | "active" | "revoked" | "disabled";
   hasSecondFactor: boolean;
   since: string;
   /** When the link to set a password expires; null if there is none. */
