@@ -5,7 +5,7 @@
  * Only added and removed servers are affected: a server that stays is never restarted, moved or renamed.
  */
 import type { ServerName } from "@redoubt/shared";
-import { type DegreeStatus, degreeStatus } from "./degree-status.ts";
+import { type DegreeStatus, degreeStatus, type Testers } from "./degree-status.ts";
 import { describeSpread, spreadOf } from "./failure-domains.ts";
 import { chooseLeaving, type Leaving, type LeavingQuestion, leavesByNumber } from "./leaving.ts";
 import {
@@ -50,11 +50,10 @@ export interface DegreePlanning {
   readonly missingSlots: number;
 }
 
-export interface DegreeQuestion extends LeavingQuestion {
+export interface DegreeQuestion extends LeavingQuestion, Testers {
   readonly wanted: WantedCounts;
   /** The number of the component's servers that are up. */
   readonly live: number;
-  readonly collocated: boolean;
 }
 
 /** A new stateful server counts once it has copied the state, and a removed one leaves its group before it stops. */
@@ -74,10 +73,10 @@ export function stagesOf(component: ServerComponent, current: number, target: nu
 const serversOf = (count: number): string => `${count} server${count === 1 ? "" : "s"}`;
 
 export function planDegreeChange(question: DegreeQuestion): DegreePlanning {
-  const { component, target, nodes, wanted, placement, live, collocated } = question;
+  const { component, target, nodes, wanted, placement, live } = question;
   const current = wanted[component] ?? 0;
-  const from = degreeStatus(component, current, live, collocated);
-  const to = degreeStatus(component, target, target, collocated);
+  const from = degreeStatus(component, current, live, question);
+  const to = degreeStatus(component, target, target, question);
   const base = { from, to, durability: durabilityOf(question), warnings: warningsOf(question) };
   const leaving = chooseLeaving(question);
   const names = leaving.map(({ server }) => server);
@@ -99,7 +98,7 @@ export function planDegreeChange(question: DegreeQuestion): DegreePlanning {
   const [first = target] = stages;
   // A single server is no quorum of three, but it decides alone until the new ones have joined.
   const size = keepsState(component) && current === 1 ? current : first;
-  const { quorum } = degreeStatus(component, size, size, collocated);
+  const { quorum } = degreeStatus(component, size, size, question);
   const staged = stages.length > 1 ? `The group grows in stages (${[current, ...stages].join(" → ")}). ` : "";
   const availability =
     lowest >= quorum
@@ -114,7 +113,7 @@ export function planDegreeChange(question: DegreeQuestion): DegreePlanning {
       sentence: availability.sentence,
       remedy: `Start or replace ${question.down?.join(", ") || "the servers that are down"} first.`,
     });
-  const spread = spreadOf(component, { nodes, placement: placed.value });
+  const spread = spreadOf(component, { nodes, placement: placed.value, acceptanceFaults: question.acceptanceFaults });
   const domains = { ok: spread.toleratedByDesign > 0, sentence: describeSpread(component, spread) };
   return { ...base, steps, availability, domains, blockers, missingSlots: 0 };
 }
@@ -186,10 +185,11 @@ const REASONS = {
 } as const;
 
 function stepsBetween(
-  { component, nodes, placement, live, down = [], collocated, target, wanted }: DegreeQuestion,
+  question: DegreeQuestion,
   after: readonly Placement[],
   leaving: readonly Leaving[],
 ): PlannedStep[] {
+  const { component, nodes, placement, live, down = [], target, wanted } = question;
   const of = (list: readonly Placement[]): Placement[] => list.filter((entry) => entry.component === component);
   const before = new Set(of(placement).map(({ server }) => server));
   const steps: PlannedStep[] = [];
@@ -199,7 +199,7 @@ function stepsBetween(
   const stages = stagesOf(component, current, target);
   const tolerated = (): number => {
     const size = stages.find((stage) => stage > current + steps.length) ?? target;
-    return degreeStatus(component, size, count, collocated).faultsToleratedNow;
+    return degreeStatus(component, size, count, question).faultsToleratedNow;
   };
   for (const { server, node } of of(after).filter((entry) => !before.has(entry.server))) {
     count += 1;

@@ -5,40 +5,67 @@ import { type Placement, placeServers, type ServerComponent } from "./placement.
 
 describe("the fault tolerance of a degree", () => {
   test("masters tolerate f of 2f+1 crashes and need a majority", () => {
-    expect(degreeStatus("state-master", 3, 3, true)).toMatchObject({
+    expect(degreeStatus("state-master", 3, 3, { collocated: true })).toMatchObject({
       quorum: 2,
       faultsToleratedNow: 1,
       faultsToleratedByDesign: 1,
     });
-    expect(degreeStatus("state-master", 5, 3, true)).toMatchObject({ quorum: 3, faultsToleratedNow: 0 });
-    expect(degreeStatus("state-master", 5, 2, true)).toMatchObject({ faultsToleratedNow: 0, live: 2 });
+    expect(degreeStatus("state-master", 5, 3, { collocated: true })).toMatchObject({
+      quorum: 3,
+      faultsToleratedNow: 0,
+    });
+    expect(degreeStatus("state-master", 5, 2, { collocated: true })).toMatchObject({ faultsToleratedNow: 0, live: 2 });
   });
 
   test("replicas tolerate t of 2t+1 Byzantine faults and need t+1", () => {
-    expect(degreeStatus("state-replica", 5, 5, true)).toMatchObject({ quorum: 3, faultsToleratedNow: 2 });
-    expect(degreeStatus("state-replica", 3, 2, true)).toMatchObject({ quorum: 2, faultsToleratedNow: 0 });
+    expect(degreeStatus("state-replica", 5, 5, { collocated: true })).toMatchObject({
+      quorum: 3,
+      faultsToleratedNow: 2,
+    });
+    expect(degreeStatus("state-replica", 3, 2, { collocated: true })).toMatchObject({
+      quorum: 2,
+      faultsToleratedNow: 0,
+    });
   });
 
   test("acceptance tests count like replicas when collocated, and like a pool on their own servers", () => {
-    expect(degreeStatus("acceptance-test-server", 3, 3, true)).toMatchObject({ quorum: 2, faultsToleratedNow: 1 });
-    expect(degreeStatus("acceptance-test-server", 3, 3, false)).toMatchObject({ quorum: 1, faultsToleratedNow: 2 });
+    expect(degreeStatus("acceptance-test-server", 3, 3, { collocated: true })).toMatchObject({
+      quorum: 2,
+      faultsToleratedNow: 1,
+    });
+    expect(degreeStatus("acceptance-test-server", 3, 3, { collocated: false })).toMatchObject({
+      quorum: 1,
+      faultsToleratedNow: 2,
+    });
+  });
+
+  test("acceptance test servers that may lie need a+1 for a verdict, and 2a+1 in all", () => {
+    const testers = { collocated: false, acceptanceFaults: 1 };
+    const status = (wanted: number, live: number) => degreeStatus("acceptance-test-server", wanted, live, testers);
+    expect(status(3, 3)).toMatchObject({ quorum: 2, faultsToleratedNow: 1, faultsToleratedByDesign: 1 });
+    expect([status(3, 2).faultsToleratedNow, status(4, 4).faultsToleratedNow]).toEqual([0, 2]);
+    expect([0, 1, 2].map((faults) => countForFaults("acceptance-test-server", faults, testers))).toEqual([3, 3, 4]);
+    expect(degreeStatus("execution-server", 3, 3, testers).quorum).toBe(1);
   });
 
   test("a pool without a quorum works with one server", () => {
-    expect(degreeStatus("execution-server", 3, 1, true)).toMatchObject({ quorum: 1, faultsToleratedNow: 0 });
-    expect(degreeStatus("execution-server", 3, 0, true).faultsToleratedNow).toBe(0);
+    expect(degreeStatus("execution-server", 3, 1, { collocated: true })).toMatchObject({
+      quorum: 1,
+      faultsToleratedNow: 0,
+    });
+    expect(degreeStatus("execution-server", 3, 0, { collocated: true }).faultsToleratedNow).toBe(0);
   });
 
   test("more live servers than wanted tolerate no more than the design", () => {
-    expect(degreeStatus("execution-server", 3, 5, true).faultsToleratedNow).toBe(2);
+    expect(degreeStatus("execution-server", 3, 5, { collocated: true }).faultsToleratedNow).toBe(2);
   });
 
   test("faults and counts agree with each other", () => {
     const components: ServerComponent[] = ["execution-server", "state-master", "state-replica"];
     for (const component of components)
       for (const faults of [0, 1, 2, 3]) {
-        const count = countForFaults(component, faults, true);
-        expect(degreeStatus(component, count, count, true).faultsToleratedByDesign).toBe(faults);
+        const count = countForFaults(component, faults, { collocated: true });
+        expect(degreeStatus(component, count, count, { collocated: true }).faultsToleratedByDesign).toBe(faults);
       }
   });
 });

@@ -3,10 +3,10 @@
  * nodes of one machine are one domain. Pure.
  */
 import { SERVER_COMPONENTS, type ServerName } from "@redoubt/shared";
-import { degreeStatus } from "./degree-status.ts";
+import { degreeStatus, type Testers } from "./degree-status.ts";
 import { domainOf, FIRST_MACHINE, type PlaceableNode, type Placement, type ServerComponent } from "./placement.ts";
 
-export interface Layout {
+export interface Layout extends Pick<Testers, "acceptanceFaults"> {
   readonly nodes: readonly PlaceableNode[];
   readonly placement: readonly Placement[];
   /** Servers that do not count at present. */
@@ -75,9 +75,12 @@ function domainsToSpare(counts: ReadonlyMap<string, number>, quorum: number): nu
   return spared;
 }
 
-export function spreadOf(component: ServerComponent, { nodes, placement, down = [] }: Layout): Spread {
+export function spreadOf(
+  component: ServerComponent,
+  { nodes, placement, down = [], acceptanceFaults }: Layout,
+): Spread {
   const servers = placement.filter((each) => each.component === component);
-  const { quorum } = degreeStatus(component, servers.length, servers.length, false);
+  const { quorum } = degreeStatus(component, servers.length, servers.length, { collocated: false, acceptanceFaults });
   const all = countByDomain(nodes, servers);
   const live = servers.filter(({ server }) => !down.includes(server));
   return {

@@ -10,7 +10,7 @@
 
 export * from "./conflict-incidents.ts";
 export * from "./degree-plan.ts";
-export { countForFaults, degreeStatus } from "./degree-status.ts";
+export { countForFaults, degreeStatus, type Testers } from "./degree-status.ts";
 export * from "./fact-outcome.ts";
 export * from "./failure-advice.ts";
 export * from "./failure-domains.ts";

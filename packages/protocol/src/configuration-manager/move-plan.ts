@@ -93,7 +93,7 @@ export function moveObstacle(
   const bringBack = `Bring ${missing.join(", ")} back first.`;
   const add = (count: number): string => `Add servers first: redoubt degree apply ${component} --count ${count}`;
   if (keepsState(component)) {
-    const { quorum } = degreeStatus(component, others.length + 1, 0, false);
+    const { quorum } = degreeStatus(component, others.length + 1, 0, { collocated: false });
     const restore = "If that is impossible, restore a backup.";
     if (others.length === 0)
       return {

@@ -4,7 +4,7 @@
  * two steps cannot both spend one spare.
  */
 import { keepsState, majority, type ServerComponent } from "@redoubt/protocol";
-import { type ServerName, SETTING_DEFAULTS } from "@redoubt/shared";
+import type { ServerName } from "@redoubt/shared";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { provedServers } from "../storage/conviction-records.ts";
@@ -12,6 +12,7 @@ import type { MemoryView } from "../storage/memory.ts";
 import { historyGapOf, holdsHistory } from "./history-holders.ts";
 import type { Membership } from "./membership.ts";
 import type { Registry } from "./registry.ts";
+import { testersOf } from "./testers.ts";
 import type { ServerView } from "./views.ts";
 import { faultOf, type Wait, working } from "./waits.ts";
 
@@ -147,8 +148,7 @@ export class DisruptionGate {
 
   #quorumOf(component: ServerComponent, size: number): number {
     if (keepsState(component)) return majority(size);
-    const { acceptanceFaultsTolerated = SETTING_DEFAULTS.acceptanceFaultsTolerated } = this.#parts.cluster.settings;
-    return component === "acceptance-test-server" ? Number(acceptanceFaultsTolerated) + 1 : 1;
+    return component === "acceptance-test-server" ? testersOf(this.#parts.cluster).acceptanceFaults + 1 : 1;
   }
 
   #members(views: readonly ServerView[]): ServerView[] {

@@ -59,7 +59,12 @@ function degrees(): DegreeAdviceParts["degrees"] {
     isChanging: false,
     surge: { has: () => false },
     details: async () => [
-      { ...degreeStatus(component, wanted, wanted, true), component, adjustable: true, decidedBy } as DegreeDetail,
+      {
+        ...degreeStatus(component, wanted, wanted, { collocated: true }),
+        component,
+        adjustable: true,
+        decidedBy,
+      } as DegreeDetail,
     ],
     planningFor: (of, target) =>
       planDegreeChange({

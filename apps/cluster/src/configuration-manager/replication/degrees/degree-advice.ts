@@ -17,11 +17,11 @@ import { type FeedComponent, SERVER_COMPONENTS } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { z } from "zod";
 import { messageOf } from "../../../archive/file-errors.ts";
-import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import { type Actor, AdministrationError, type AuditTrail } from "../../api/actor.ts";
 import { audited } from "../../access/audit/audit.ts";
 import { sumFailures } from "../../overview/health/failure-sums.ts";
 import type { Incidents } from "../../incidents/records/incidents.ts";
+import { type TestedCluster, testersOf } from "../../membership/testers.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
 import { maximumOf, planSummary } from "./degree-answers.ts";
 import type { Degrees } from "./degrees.ts";
@@ -40,7 +40,7 @@ const automaticSchema = z.partialRecord(z.enum(SERVER_COMPONENTS), z.number().in
 type Automatic = z.infer<typeof automaticSchema>;
 
 export interface DegreeAdviceParts {
-  readonly cluster: Pick<ClusterFile, "profile">;
+  readonly cluster: TestedCluster;
   readonly database: Pick<ManagerDatabase, "persistently" | "answering">;
   readonly degrees: Pick<Degrees, "details" | "plan" | "apply" | "isChanging"> & {
     planningFor(...question: Parameters<Degrees["planningFor"]>): DegreePlanning;
@@ -108,7 +108,7 @@ export class DegreeAdvice {
   async automate(request: { component: FeedComponent; faultsMax: number | null }, actor: Actor): Promise<void> {
     const { component, faultsMax } = request;
     const most = faultsMaxOf(component);
-    if (component === "acceptance-test-server" && this.#isCollocated)
+    if (component === "acceptance-test-server" && testersOf(this.#parts.cluster).collocated)
       throw new AdministrationError("refused", "Its degree follows that of the state replicas.", "component");
     if (faultsMax !== null && faultsMax > most)
       throw new AdministrationError("invalid", `${component}: at most ${most} faults can be tolerated.`, "faultsMax");
@@ -118,12 +118,8 @@ export class DegreeAdvice {
     this.evaluateSoon();
   }
 
-  get #isCollocated(): boolean {
-    return this.#parts.cluster.profile === "optimized";
-  }
-
   #countFor(component: ServerComponent, faults: number): number {
-    return countForFaults(component, faults, this.#isCollocated);
+    return countForFaults(component, faults, testersOf(this.#parts.cluster));
   }
 
   async #automatic(): Promise<Automatic> {

@@ -1,6 +1,13 @@
 /** Converts degrees and plans to the administration API's types and refusals. */
 import type { Degree, DegreePlan as PlanRow } from "@redoubt/database";
-import { type DegreePlanning, faultsToleratedBy, keepsState, type ServerComponent } from "@redoubt/protocol";
+import {
+  countForFaults,
+  type DegreePlanning,
+  faultsToleratedBy,
+  keepsState,
+  type ServerComponent,
+  type Testers,
+} from "@redoubt/protocol";
 import type { FeedComponent } from "@redoubt/shared";
 import { z } from "zod";
 import { serversMax } from "../../../runtime/ports.ts";
@@ -92,18 +99,18 @@ export function refuseFixed(component: FeedComponent, isCollocated: boolean): vo
   if (because !== null) throw new AdministrationError("refused", because, "component");
 }
 
-export function checkTarget(component: ServerComponent, target: number): void {
-  const maximum = maximumOf(component);
+export function checkTarget(component: ServerComponent, target: number, testers: Testers): void {
+  const [minimum, maximum] = [countForFaults(component, 0, testers), maximumOf(component)];
   if (keepsState(component) && (target % 2 === 0 || target < STATE_COUNT_MIN))
     throw new AdministrationError(
       "invalid",
       `${component}: expected an odd number of at least ${STATE_COUNT_MIN} (${STATE_COUNT_MIN} tolerate one fault, 5 two and so on), not ${target}.`,
       "target",
     );
-  if (target < 1 || target > maximum)
+  if (target < minimum || target > maximum)
     throw new AdministrationError(
       "invalid",
-      `${component}: 1 to ${maximum} servers are possible, not ${target}.`,
+      `${component}: ${minimum} to ${maximum} servers are possible, not ${target}.`,
       "target",
     );
 }

@@ -17,11 +17,13 @@ import {
   type ServerComponent,
   serverNumber,
   surplusOf,
+  type Testers,
 } from "@redoubt/protocol";
 import { type FeedComponent, SERVER_COMPONENTS, type ServerName } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { cancelled, failed, type Job } from "../../cluster/jobs/job.ts";
 import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
+import { testersOf } from "../../membership/testers.ts";
 import type { ServerView } from "../../membership/views.ts";
 import { type CopyEstimate, withCopyEstimate } from "./copy-estimate.ts";
 import {
@@ -54,6 +56,7 @@ const byNumber = <Server extends { readonly server: string }>(servers: readonly 
 
 export class Degrees {
   readonly #parts: DegreesParts;
+  readonly #testers: Testers;
   readonly #jobs: Jobs<Change>;
   /** The last change of each component under this manager. */
   readonly #last = new Map<FeedComponent, Job<Change>>();
@@ -65,6 +68,7 @@ export class Degrees {
 
   constructor(parts: DegreesParts) {
     this.#parts = parts;
+    this.#testers = testersOf(parts.cluster);
     this.plans = new StoredPlans(parts.database);
     this.#placement = new DegreePlacement(parts, (rows) => this.surge.take(rows));
     this.#jobs = parts.jobs.define("degree-change", {
@@ -138,10 +142,6 @@ export class Degrees {
     if (counts) this.#placement.want(counts);
   }
 
-  get #isCollocated(): boolean {
-    return this.#parts.cluster.profile === "optimized";
-  }
-
   wantedOf(component: ServerComponent): number {
     // With collocation, each replica hosts an acceptance test server.
     return this.#parts.membership.wanted[this.#countedAs(component)] ?? 0;
@@ -152,7 +152,7 @@ export class Degrees {
   }
 
   #countedAs(component: ServerComponent): ServerComponent {
-    return this.#isCollocated && component === "acceptance-test-server" ? "state-replica" : component;
+    return this.#testers.collocated && component === "acceptance-test-server" ? "state-replica" : component;
   }
 
   statusOf(component: ServerComponent): DegreeStatus {
@@ -160,7 +160,7 @@ export class Degrees {
     const { registry } = this.#parts;
     const servers = byNumber(registry.of(counted));
     const ofGroup = (size: number, members: readonly ServerView[]) =>
-      degreeStatus(component, size, members.filter((view) => registry.isSound(view)).length, this.#isCollocated);
+      degreeStatus(component, size, members.filter((view) => registry.isSound(view)).length, this.#testers);
     const status = { ...ofGroup(this.wantedOf(component), servers), live: this.liveOf(component) };
     const { isRunning = false, data: change } = this.#last.get(counted) ?? {};
     if (!isRunning || !change || !keepsState(counted)) return status;
@@ -179,7 +179,7 @@ export class Degrees {
     const job = this.#last.get(this.#countedAs(component));
     const isAdvancing = job?.isRunning && job.wait?.state !== "blocked";
     const size = isAdvancing ? Math.min(job.data.previous, job.data.wanted) : this.wantedOf(component);
-    return degreeStatus(component, size, size, this.#isCollocated).faultsToleratedByDesign;
+    return degreeStatus(component, size, size, this.#testers).faultsToleratedByDesign;
   }
 
   /** What the running change does with this server. */
@@ -200,7 +200,7 @@ export class Degrees {
     const details = SERVER_COMPONENTS.map(async (component) => {
       const row = rows.find((candidate) => candidate.component === component);
       const down = byNumber(registry.of(component)).flatMap(({ server, state }) => (state === "down" ? server : []));
-      const setting = toSetting(component, row, fixedBecause(component, this.#isCollocated));
+      const setting = toSetting(component, row, fixedBecause(component, this.#testers.collocated));
       return {
         ...this.statusOf(component),
         component,
@@ -226,9 +226,9 @@ export class Degrees {
   }
 
   #planningOf({ component, unit, target }: PlanRequest, preferred?: readonly ServerName[]) {
-    refuseFixed(component, this.#isCollocated);
-    const count = unit === "count" ? target : countForFaults(component, target, this.#isCollocated);
-    checkTarget(component, count);
+    refuseFixed(component, this.#testers.collocated);
+    const count = unit === "count" ? target : countForFaults(component, target, this.#testers);
+    checkTarget(component, count, this.#testers);
     return this.planningFor(component, count, preferred);
   }
 
@@ -241,7 +241,7 @@ export class Degrees {
       const row = await this.#parts.database.answering((store) => store.degrees.plan(request.planId));
       if (!row) throw new AdministrationError("not-found", "There is no such plan.", "planId");
       const component = row.component as ServerComponent;
-      refuseFixed(component, this.#isCollocated);
+      refuseFixed(component, this.#testers.collocated);
       refuseOutdated(row, request.version);
       this.#jobs.admit(component);
       refuseBlocked(this.planningFor(component, row.toCount, serversOf(row, "stop")), row);
@@ -346,7 +346,7 @@ export class Degrees {
       down: namesOf(({ state }) => state !== "up"),
       unsound: namesOf((view) => !registry.isSound(view)),
       preferred,
-      collocated: this.#isCollocated,
+      ...this.#testers,
     };
     const planning = withRemovalWait(this.#parts, pods?.plan(question) ?? planDegreeChange(question));
     return withCopyEstimate(this.#parts, component, planning);

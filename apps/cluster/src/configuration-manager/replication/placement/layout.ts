@@ -2,15 +2,18 @@
 import { domainTolerance, type Layout, machineOf, type PlaceableNode, type Placement } from "@redoubt/protocol";
 import type { Membership } from "../../membership/membership.ts";
 import type { Registry } from "../../membership/registry.ts";
+import { type TestedCluster, testersOf } from "../../membership/testers.ts";
 import { isReady } from "../../membership/views.ts";
 import type { HealthFinding } from "../../overview/health/types.ts";
 
 export interface LayoutParts {
+  readonly cluster?: TestedCluster;
   readonly membership: Pick<Membership, "placement"> & { readonly nodes: readonly PlaceableNode[] };
   readonly registry: Pick<Registry, "servers" | "node">;
 }
 
-export const layoutOf = ({ membership, registry }: LayoutParts): Layout => ({
+export const layoutOf = ({ cluster = {}, membership, registry }: LayoutParts): Layout => ({
+  acceptanceFaults: testersOf(cluster).acceptanceFaults,
   nodes: membership.nodes,
   placement: membership.placement,
   down: registry.servers.filter((view) => !isReady(view)).map(({ server }) => server),
