@@ -46,6 +46,10 @@ export const rowWorkloads = {
       return page.length >= Math.min(PAGE, turns || 1) && page.every(({ sender }) => sender === input.sender);
     },
   }),
+  "rows-remove": ({ numbers }) => ({
+    next: () => (numbers.length > 0 ? { operation: "remove", input: { number: numbers.shift() } } : undefined),
+    isRight: (_, body) => body === "{}",
+  }),
   "rows-change": ({ rows, requests = Number.POSITIVE_INFINITY }) => ({
     next() {
       const input = { number: randomInt(rows), stage: randomInt(2) === 0 ? "underway" : "delivered" };

@@ -129,6 +129,7 @@ export const scripts = {
   "bench:conflicts": { prepares: "all", program: ["bench/conflicts/run.mjs"], takesScratch: true },
   "bench:state": { prepares: "all", program: ["bench/rows/state.mjs"], takesScratch: true },
   "bench:explorer": { prepares: "no-console", program: ["bench/explorer.mjs"] },
+  "bench:erasure": { prepares: "all", program: ["bench/erasure/run.mjs"], takesScratch: true },
   "bench:execution": { prepares: "all", program: ["bench/execution.mjs"], takesScratch: true },
   "bench:queries": { prepares: "all", program: ["bench/queries.mjs"], takesScratch: true },
   "bench:results": { prepares: "all", program: ["bench/results/run.mjs"] },

@@ -31,6 +31,7 @@ const sharingFullParts = [
   { name: "cluster", minutes: 9, e2e: "service/cluster" },
   { name: "basic", minutes: 10, e2e: "service/basic" },
   { name: "accounts", minutes: 16, e2e: "access/accounts" },
+  { name: "erasure-console", minutes: 12, e2e: "access/erasure-console" },
   { name: "client", minutes: 6, e2e: "conduit/client" },
   { name: "remote", minutes: 10, e2e: "access/remote" },
   { name: "sensitive", minutes: 12, e2e: "access/sensitive" },

@@ -33,6 +33,7 @@ import { registerServer } from "./commands/cluster/server.ts";
 import { registerAgents, registerStatus } from "./commands/cluster/status.ts";
 import { registerUp } from "./commands/cluster/up.ts";
 import { registerData } from "./commands/data/data.ts";
+import { registerErasure } from "./commands/erasure/erasure.ts";
 import { registerHistory } from "./commands/history/history.ts";
 import { registerIncidents, registerLog } from "./commands/records/records.ts";
 import { registerRepair } from "./commands/records/repair.ts";
@@ -96,6 +97,7 @@ const COMMANDS: Readonly<Record<string, readonly Register[]>> = {
     nested(registerHistory, registerRetention),
     registerData,
     registerRepair,
+    registerErasure,
   ],
   Defence: [
     nested(registerQuarantine, registerSwitches),

@@ -9,7 +9,7 @@ export { isOutboxType, OUTBOX_BATCH_MAX, OUTBOX_TYPE, PAYLOAD_TYPE, RESULT_TYPE 
 export { POLICY_ACTIONS } from "./model/contract/policy-contract.ts";
 export { operationTitle, requestTitle } from "./model/contract/title.ts";
 export { uniqueEntriesOf, type UniqueEntry } from "./model/contract/unique-entries.ts";
-export { isIndexObject, isReserved, uniqueName, userOf } from "./model/names/names.ts";
+export { isIndexObject, isReserved, keyOfObject, typeOfObject, uniqueName, userOf } from "./model/names/names.ts";
 export { derivedId, factsOfTicket } from "./model/names/request-facts.ts";
 export { normalizedInput, readersOf } from "./model/schemas/contract-readers.ts";
 export { isKeptAt, type KeptFields, keptFieldsOf } from "./model/schemas/kept-fields.ts";

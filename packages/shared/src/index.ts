@@ -8,6 +8,7 @@ export * from "./encoding/canonical-json.ts";
 export * from "./encoding/hexadecimal.ts";
 export * from "./encoding/json-nesting.ts";
 export * from "./encoding/stored-value.ts";
+export * from "./deletions.ts";
 export * from "./erasure.ts";
 export * from "./events/alert-topics.ts";
 export * from "./events/attempts.ts";

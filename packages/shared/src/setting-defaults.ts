@@ -13,6 +13,7 @@ export const SETTING_DEFAULTS = {
   acceptanceFaultsTolerated: 0,
   auditPercent: 2,
   metadataRetentionMs: 30 * DAY_MS,
+  erasureDelayMs: 30 * DAY_MS,
   rejuvenationMs: DAY_MS,
   blockMs: 7 * DAY_MS,
   exactSignaturesOnly: 0,

@@ -53,6 +53,11 @@ export const SETTINGS = {
     meaning:
       "Each replica's memory for the [leak check](../develop/sensitive-data.md#confidential-fields), if the application has confidential fields. 8 to 2048.",
   },
+  erasureDelayMs: {
+    unit: "milliseconds",
+    meaning:
+      "How long after a deletion its past values are [erased](../operate/erasure.md). 0 erases only on request; otherwise at least 10 seconds.",
+  },
   rejuvenationMs: {
     unit: "milliseconds",
     meaning: "Period of the automatic rolling restart (rejuvenation). 0 turns it off; otherwise at least 10 minutes.",

@@ -85,7 +85,7 @@ export function configurationPage(product, files) {
     GENERATED_NOTE,
     "A cluster is configured by the flags of [`redoubt up`](cli.md#redoubt-up) at its first start. The configuration is saved in the data folder, so later starts need only `--data`.",
     "## Settings",
-    "Set these with `redoubt up --setting NAME=VALUE`. Values are whole numbers. `metadataRetentionMs`, `rejuvenationMs` and the memory budgets can be changed [at any time](../operate/settings.md); the others are fixed at the first start.",
+    "Set these with `redoubt up --setting NAME=VALUE`. Values are whole numbers. `erasureDelayMs`, `metadataRetentionMs`, `rejuvenationMs` and the memory budgets can be changed [at any time](../operate/settings.md); the others are fixed at the first start.",
     settingsTable(product),
     "## Number of servers",
     "Set these with `redoubt up --degree COMPONENT=N` at the first start, and with [`redoubt degree apply`](cli.md#redoubt-degree-apply) later. State replicas and state masters need an odd number. Acceptance test servers run only in the basic profile.",

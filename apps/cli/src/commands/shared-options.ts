@@ -1,5 +1,5 @@
 /**
- * Flags and value parsers that the command folders share: access, alerts, application, cluster, records, security and tools.
+ * Flags and value parsers that the command folders share: access, alerts, application, cluster, erasure, records, security and tools.
  */
 import { parseDuration } from "@redoubt/shared";
 import { type Command, InvalidArgumentError, Option } from "commander";

@@ -293,6 +293,7 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   replication.moves.open(audit);
   security.rotation.open(parts);
   application.storedData.backups.start(audit);
+  manager.erasures.start(audit);
   log.info({ url: administration.url }, "the administration API is ready");
 }
 
@@ -303,7 +304,7 @@ function reviewersOf(manager: Manager, { audit, tokens, people }: Pick<ApiParts,
   const [{ log }, { joining }, { quarantine }] = [base.server, replication, security];
   staff.use(people, tokens);
   alerts.owners.use(() => subscriberAccounts(people, tokens));
-  const approvals = new Approvals({ quarantine, repairs: application.repairs });
+  const approvals = new Approvals({ quarantine, repairs: application.repairs, erasures: manager.erasures });
   const { mail } = alerts.senders;
   const notices = new ApprovalNotices({
     database,

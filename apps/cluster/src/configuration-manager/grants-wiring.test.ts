@@ -39,7 +39,11 @@ test("what a user has created ends with the access that it needs, also after an 
     links: async () => links,
     revokeLink: async () => (isDown ? Promise.reject(new Error("down")) : void links.pop()),
   };
-  const approvals = new Approvals({ quarantine, repairs: { awaitingApproval: [] } as never });
+  const approvals = new Approvals({
+    quarantine,
+    repairs: { awaitingApproval: [] } as never,
+    erasures: { awaitingApproval: [] } as never,
+  });
   const { port, audited } = recordingPort();
   const list = (owners: readonly string[]) =>
     grantsOf({ ...manager, joining, quarantine }, { tokens, people, approvals }, owners);

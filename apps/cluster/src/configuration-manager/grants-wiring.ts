@@ -9,6 +9,8 @@ import type { BaseParts } from "./links/base-parts.ts";
 import type { Approvals } from "./quarantine/approvals/approvals.ts";
 import type { Quarantine } from "./quarantine/review/quarantine.ts";
 
+const ASKING = { release: "quarantine.release", repair: "repair.apply", erasure: "erasure.run" } as const;
+
 interface Subjects extends BaseParts<"database"> {
   readonly joining: Pick<Joining, "list" | "withdraw">;
   readonly quarantine: Quarantine;
@@ -65,7 +67,7 @@ export async function grantsOf(
       ({ approvalId, kind, title, by }): Grant => ({
         owner: by,
         title: `the request for approval "${title}"`,
-        needs: [kind === "repair" ? "repair.apply" : "quarantine.release"],
+        needs: [ASKING[kind]],
         end: (actor, reason) => approvals.answer("withdrawn", { approvalId, reason }, actor),
       }),
     ),

@@ -12,10 +12,12 @@ import type { ServerProcess, ServerProcessHandlers } from "../runtime/server-pro
 import { takeAgentMessage } from "./agent-messages.ts";
 import type { Alerts } from "./alerts/delivery/alerts.ts";
 import { alertsOf } from "./alerts-wiring.ts";
+import type { Erasures } from "./application/erasure/erasures.ts";
 import { bundleSourcesOf, fetchMissingBundles } from "./application/versions/missing-bundles.ts";
 import { type Application, applicationOf } from "./application-wiring.ts";
 import { type Base, baseOf } from "./base-wiring.ts";
 import { supplyAgents } from "./cluster/nodes/supplies.ts";
+import { erasuresOf } from "./erasure-wiring.ts";
 import { isDatabase, WorkerAttempts } from "./incidents/detectors/worker-attempts.ts";
 import { LimitIncidents } from "./incidents/records/limit-incidents.ts";
 import { HealthGate } from "./membership/health-gate.ts";
@@ -40,6 +42,7 @@ export class Manager {
   readonly alerts: Alerts;
   readonly application: Application;
   readonly security: Security;
+  readonly erasures: Erasures;
   readonly overview: Overview;
   readonly links: ServerProcessHandlers;
   readonly #expiredCertificates: ExpiredCertificates;
@@ -57,6 +60,7 @@ export class Manager {
       needsTwoPersons: () => this.security.quarantine.twoPersonRule.reasons.length > 0,
     });
     this.security = securityOf(base, this.replication, this.application, this.alerts);
+    this.erasures = erasuresOf(base, this.replication, this.application, this.security);
     this.overview = overviewOf(base, this.replication, this.application, this.security, this.alerts);
     this.links = {
       onMessage: serverMessagesOf(base, this.replication, this.application, this.security, this.overview),
@@ -130,6 +134,7 @@ export class Manager {
     await conflicts.open();
     await monitoring.open();
     await storedData.open();
+    await this.erasures.load();
     // A drill may kill a manager and then report to the next one.
     void drills.resume();
     // Only the state explorer uses these marks, so nothing waits for them.

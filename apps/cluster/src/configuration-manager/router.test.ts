@@ -167,6 +167,7 @@ describe("audit (I12)", () => {
       "audit.verify",
       "degrees.plan",
       "degrees.rollback",
+      "erasures.preview",
       "quarantine.decidedAmong",
       "quarantine.preview",
       "rules.check",

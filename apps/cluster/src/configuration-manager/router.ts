@@ -24,6 +24,7 @@ import { router } from "./api/trpc.ts";
 import { conflictProcedures } from "./application/conflicts/procedures.ts";
 import { Exports } from "./application/data-export/exports.ts";
 import { dataProcedures } from "./application/data-export/procedures.ts";
+import { erasureProcedures } from "./application/erasure/procedures.ts";
 import { ChangeFeed } from "./application/history/change-feed.ts";
 import { historyProcedures } from "./application/history/procedures.ts";
 import { HistorySearch } from "./application/history/search.ts";
@@ -149,6 +150,7 @@ export function administrationRouter(
     drills: drillProcedures(overview.drills),
     effects: effectProcedures(effects),
     endUsers: endUserProcedures(endUsersOf(manager, requests)),
+    erasures: erasureProcedures(manager.erasures),
     health: healthProcedures(overview.history),
     history: historyProcedures(search, checks, new ChangeFeed({ history, timeline, applications })),
     incidents: incidentProcedures(new IncidentRecords(database, (finding) => alerts.silences.until(finding))),
@@ -163,8 +165,8 @@ export function administrationRouter(
     quarantine: quarantineProcedures(security.quarantine, new Replays({ database, regulator, applications })),
     repairs: repairProcedures(application.repairs),
     requests: requestProcedures(requests),
-    retention: retentionProcedures(retention),
     holds: holdProcedures(application.storedData.holds),
+    retention: retentionProcedures(retention, () => manager.erasures.schedule),
     rotation: rotationProcedures(security.rotation),
     rules: ruleProcedures(rules),
     senders: senderProcedures(base.consoleAddress, alerts.senders, (channel) => alerts.retryNow(channel)),

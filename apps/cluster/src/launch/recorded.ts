@@ -40,6 +40,7 @@ export async function startAgain(previous: ClusterFile, given: LaunchOptions): P
 /** Settings that no stored data depends on. */
 const RECONFIGURABLE: ReadonlySet<string> = new Set([
   "metadataRetentionMs",
+  "erasureDelayMs",
   "rejuvenationMs",
   ...Object.keys(MEMORY_BUDGETS),
 ]);

@@ -163,6 +163,7 @@ function healthOf(
     counters: {
       steps: driver.steps,
       appliedThrough: core.appliedThrough,
+      lastDeletionSlot: core.lastDeletionSlot,
       isRejoining: Number(isRejoining()),
       tests: testing.started(),
       objects: core.memory.objects,

@@ -37,6 +37,8 @@ export interface ObjectDefinition extends InvariantsDefinition {
   readonly confidential?: readonly ConfidentialField[];
   /** Fields, or paths such as `address.street`, that are masked for operators. Unlike confidential ones, they never make a request fail. */
   readonly sensitive?: readonly string[];
+  /** The past values of a deleted object stay, although the type has sensitive or confidential fields or belongs to an account. */
+  readonly keepHistory?: boolean;
   /** Version of the schema, from 1. */
   readonly version?: number;
   /** By name. Objects are grouped by the `by` fields and sorted by the `order` fields (`-field`: descending). */

@@ -7,6 +7,8 @@ import { AttributionRepository } from "./attributions.ts";
 import { AuditRepository } from "./audit.ts";
 import { ClientRepository } from "./clients.ts";
 import { DegreeRepository } from "./degrees.ts";
+import { DeletionRepository } from "./deletions.ts";
+import { ErasureRepository } from "./erasures.ts";
 import { FailureRepository } from "./failures.ts";
 import { FeedRepository } from "./feed.ts";
 import { HealthFigureRepository } from "./health-figures.ts";
@@ -41,6 +43,8 @@ export function openManagerStore(url: string) {
     audit: new AuditRepository(client),
     clients: new ClientRepository(client),
     degrees: new DegreeRepository(client),
+    deletions: new DeletionRepository(client),
+    erasures: new ErasureRepository(client),
     failures: new FailureRepository(client),
     feed: new FeedRepository(client),
     healthFigures: new HealthFigureRepository(client),

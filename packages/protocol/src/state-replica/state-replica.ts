@@ -71,6 +71,8 @@ export interface ReplicaMemoryUse {
 
 export interface StateReplica extends CheckpointedCore<StateReplicaInput, StateReplicaEffect> {
   readonly appliedThrough: Slot;
+  /** It has applied no deletion and no repair after this slot. */
+  readonly lastDeletionSlot: Slot;
   readonly undecidedCount: number;
   /** Who holds the regulators' lease, as far as is known here. */
   readonly regulator: ServerName;
@@ -133,6 +135,9 @@ export function createStateReplica(
     },
     get appliedThrough() {
       return replica.stream.appliedThrough;
+    },
+    get lastDeletionSlot() {
+      return replica.stream.lastDeletionSlot;
     },
     get undecidedCount() {
       return replica.store.undecidedCount;

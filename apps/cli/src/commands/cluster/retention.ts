@@ -72,8 +72,10 @@ function describeLimits({ maxAgeMs, maxBytes }: Overview["policy"]): string {
   return limits.length === 0 ? "off; all new history is kept" : `history ${limits.join(" or ")} is dropped`;
 }
 
-function describeErasure({ erasedWithinMs, hold, problem }: Overview): string {
-  if (!erasedWithinMs) return "no bound without an age limit";
+function describeErasure({ erasedWithinMs, erasureDelayMs, hold, problem }: Overview): string {
+  if (!erasedWithinMs && !erasureDelayMs) return "no bound without an age limit or erasureDelayMs";
+  if (!erasedWithinMs)
+    return `deleted accounts and sensitive objects are erased after ${formatDuration(erasureDelayMs ?? 0)}; see redoubt erasure waiting`;
   const bound = `deleted and replaced values leave all live files within ${formatDuration(erasedWithinMs)}`;
   return `${bound}${hold || problem ? ", but that is delayed now" : ""}; backups and archives keep them`;
 }

@@ -1,6 +1,7 @@
 /** `redoubt history`: search the verified changes, and show a change or an object of the past. */
 import type { Command } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
+import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable, shortened } from "../../output.ts";
 import { type CommonOptions, subcommand, wholeNumber } from "../shared-options.ts";
 import { registerCheck } from "./check.ts";
@@ -42,7 +43,7 @@ function registerSearch(history: Command): void {
           shortened(each.requestId),
           each.operation,
           each.principal,
-          each.status ?? "–",
+          each.erasedAt ? "erased" : (each.status ?? "–"),
           objectsOf(each),
         ]),
       );
@@ -76,6 +77,7 @@ function registerShow(history: Command): void {
       if (json) return printJson(change);
       print(`${change.operation} by ${change.principal}, ${change.at}, on ${change.executionServer}`);
       print(`request  ${change.requestId}`);
+      if (change.erasedAt) print(`input    (erased at ${change.erasedAt})`);
       if (change.input !== null) print(`input    ${change.input}`);
       print(`reply    ${change.reply.status ?? "–"} ${change.reply.body}\n`);
       printTable(
@@ -98,6 +100,8 @@ function registerObject(history: Command): void {
     .action(async (object: string, { data, json, reason, unmask, at }: ValueOptions & { readonly at: string }) => {
       const value = await apiOf(data).history.object.mutate({ object, at, reason, unmask });
       if (json) return printJson(value);
+      if (value.erasedAt)
+        throw new CommandFailure(`${object} was at version ${value.number}, which was erased at ${value.erasedAt}`);
       print(value.text);
       note(value.exists ? `version ${value.number}` : `${object} did not exist at ${at}`);
     });

@@ -1,4 +1,5 @@
 /** `redoubt state` and `placement`: objects, their versions and provenance, and the replicas that store them. */
+import { shellWord } from "@redoubt/shared";
 import { type Command, Option } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { readEndTime } from "../../arguments/times.ts";
@@ -51,7 +52,7 @@ function registerShow(state: Command): void {
         history.versions.map((version) => [
           version.number,
           version.epoch,
-          coloured(version.status),
+          version.erasedAt ? `${version.status}, erased ${version.erasedAt}` : coloured(version.status),
           shortened(version.c1),
           shortened(version.c2),
           shortened(version.requestId),
@@ -61,6 +62,8 @@ function registerShow(state: Command): void {
           version.replicas.map((replica) => describeCopy(replica, version.c1)).join(" ") || "–",
         ]),
       );
+      if (history.versions.some(({ erasedAt }) => erasedAt))
+        printAdvice(`who wrote the erased versions: redoubt history search --object ${shellWord(object)}`);
       if (history.droppedBefore)
         print(`retention has dropped the versions that were replaced before ${history.droppedBefore}`);
       else if (history.isCut && history.keptFrom)

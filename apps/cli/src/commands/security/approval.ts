@@ -1,4 +1,4 @@
-/** `redoubt approval`: the releases and repairs that await a second person. */
+/** `redoubt approval`: the releases, repairs and erasures that await a second person. */
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { print, printAdvice, printJson, shortened } from "../../output.ts";
@@ -13,7 +13,7 @@ const ANSWERS = [
 export function registerApproval(program: Command): void {
   const approval = program
     .command("approval")
-    .description("answer the releases and repairs that await a second person");
+    .description("answer the releases, repairs and erasures that await a second person");
   withCommonOptions(approval.command("list").description("list what awaits approval, oldest first")).action(list);
   for (const [answer, description] of ANSWERS) {
     const command = withCommonOptions(approval.command(`${answer} <approvalId>`).description(description))
@@ -29,7 +29,10 @@ export function registerApproval(program: Command): void {
           if (json) return printJson(done);
           print(done.sentence);
           if (done.jobId !== null) printAdvice(`Results: redoubt quarantine decision wait ${done.jobId}`);
-          else if (answer === "approve") printAdvice(`Progress: redoubt repair show ${done.repairId}`);
+          else if (answer === "approve")
+            printAdvice(
+              `Progress: redoubt ${done.repairId === null ? `erasure show ${done.erasureId} --wait` : `repair show ${done.repairId}`}`,
+            );
         },
       );
     if (answer === "approve")

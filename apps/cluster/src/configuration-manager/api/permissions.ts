@@ -34,10 +34,14 @@ export const permissions = {
   "repair.apply": admin,
   /** Under the two-person rule. */
   "repair.approve": ["approver"],
+  /** It reads the history, and shows only names and counts. */
+  "erasure.preview": reviewers,
+  /** Under the two-person rule. */
+  "erasure.run": admin,
   /** A match reveals who has an account, so it is for the roles that may unmask payloads. */
   "end-user.find": reviewers,
   "end-user.log-out": reviewers,
-  /** Approve or decline a release or a repair that somebody else asked for. */
+  /** Approve or decline a release, a repair or an erasure that somebody else asked for. */
   "approval.decide": ["approver"],
   /** One's own. An administrator may withdraw anybody's. */
   "approval.withdraw": reviewers,

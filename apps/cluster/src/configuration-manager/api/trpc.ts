@@ -174,6 +174,8 @@ interface Described {
   action?: string;
   subject: string;
   reason?: string | undefined;
+  /** Default: the input. */
+  detail?: object;
   /** One line for readers. The procedure can replace it with `ctx.summarise` once it knows what it did. */
   summary?: string | undefined;
 }
@@ -201,9 +203,13 @@ export function change<Schema extends ZodType>(
     .input(schema)
     .use(runOnce)
     .use(async ({ ctx, input, path, next }) => {
-      const { action = path, subject, reason = null, summary } = await describeChange(input as Schema["_output"]);
+      const description = await describeChange(input as Schema["_output"]);
+      const { action = path, subject, reason = null, summary } = description;
       const translation = translationOf(ctx, path);
-      const detail = JSON.stringify(translation.conceal(input), hideSecrets).slice(0, detailLengthMax);
+      const detail = JSON.stringify(translation.conceal(description.detail ?? input), hideSecrets).slice(
+        0,
+        detailLengthMax,
+      );
       const described = translation.conceal({ subject, reason, summary });
       const entry = await ctx.audit.append({ actor: ctx.actor, action, detail, ...described });
       let finalSummary = summary;

@@ -79,7 +79,7 @@ export function settingsOf({ server, component }: PlacedServer, cluster: Cluster
     };
   }
   const ofReplicas = Object.entries(cluster.settings).filter(
-    ([name]) => name !== "rejuvenationMs" && !(name in MEMORY_BUDGETS),
+    ([name]) => name !== "rejuvenationMs" && name !== "erasureDelayMs" && !(name in MEMORY_BUDGETS),
   );
   return component === "state-replica" ? { ...Object.fromEntries(ofReplicas), ...common } : common;
 }

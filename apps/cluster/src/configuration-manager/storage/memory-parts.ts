@@ -144,6 +144,8 @@ export const PARTS = {
     /** When this cluster and those that it descends from were restored from backups, oldest first. */
     restores: z.array(z.number()).optional(),
   },
+  /** When a release that erases first started this cluster. Earlier deletions are erased only on request. */
+  erasure: { erasesDeletionsSince: z.number().optional() },
   nodes: storedNodesShape,
   settings: { settings: storedSettingsSchema.optional() },
   rotation: { rotation: storedRotationSchema.optional() },
@@ -173,6 +175,7 @@ export const memorySchema = z.object({
   ...PARTS.rejuvenation,
   ...PARTS.monitoring,
   ...PARTS.backups,
+  ...PARTS.erasure,
   ...PARTS.nodes,
   ...PARTS.settings,
   ...PARTS.rotation,

@@ -14,6 +14,12 @@ export type Approval = Answers["approvals"]["list"][number];
 export const answerTitles = { approve: "Approve", decline: "Decline", withdraw: "Withdraw" } as const;
 export type Answer = keyof typeof answerTitles;
 
+const AFTERWARDS = {
+  release: "The review is open again.",
+  repair: "The repair goes back to being a plan.",
+  erasure: "Nothing is erased now. Deleted objects go on waiting.",
+} as const;
+
 interface AnswerProps {
   approval: Approval;
   answer: Answer;
@@ -37,15 +43,15 @@ function Form({ approval, answer, onClose, shown }: AnswerProps & { shown?: Dial
   const [router, queryClient] = [useRouter(), useQueryClient()];
   const sending = useMutation(
     useTRPC().approvals[answer].mutationOptions({
-      onSuccess({ jobId, repairId }) {
+      onSuccess({ jobId, repairId, erasureId }) {
         onClose();
         void queryClient.invalidateQueries();
-        if (answer === "approve") router.push(jobId ? `/quarantine/jobs/${jobId}` : `/history?repair=${repairId}`);
+        const ofHistory = erasureId ? `/erasure?id=${erasureId}` : `/history?repair=${repairId}`;
+        if (answer === "approve") router.push(jobId ? `/quarantine/jobs/${jobId}` : ofHistory);
       },
       onError: () => void shown?.preview.refetch(),
     }),
   );
-  const afterwards = kind === "repair" ? "The repair goes back to being a plan." : "The review is open again.";
   return (
     <ReasonDialog
       title={`${answerTitles[answer]}: ${title}`}
@@ -58,7 +64,7 @@ function Form({ approval, answer, onClose, shown }: AnswerProps & { shown?: Dial
       {shown ? (
         <PreviewedRequests shown={shown} />
       ) : (
-        <Sentences sentences={answer === "approve" ? details : [afterwards]} />
+        <Sentences sentences={answer === "approve" ? details : [AFTERWARDS[kind]]} />
       )}
     </ReasonDialog>
   );

@@ -14,11 +14,13 @@ import { useOwnName, usePermission } from "../shell/use-permission";
 import { type Answer, AnswerDialog, type Approval, answerTitles } from "./answer-dialog";
 import { useApprovals } from "./use-approvals";
 
-/** On the page of a request or a repair, given by its ID. */
+/** On the page of a request, a repair or an erasure, given by its ID. */
 export function ApprovalOf({ subject, className }: { subject: string | number; className?: string }) {
   const { data, error } = useApprovals();
   const approval = data?.find((each) =>
-    each.kind === "repair" ? each.repairId === subject : each.requests.some(({ requestId }) => requestId === subject),
+    each.kind === "release"
+      ? each.requests.some(({ requestId }) => requestId === subject)
+      : subject === (each.kind === "repair" ? each.repairId : each.erasureId),
   );
   return (
     <div className={className}>
@@ -48,7 +50,7 @@ export function ApprovalCard({ approval }: { approval: Approval }) {
     >
       <div className="flex flex-wrap items-start justify-between gap-3">
         <div className="min-w-0">
-          <h2 className="font-semibold text-base">{title}</h2>
+          <h2 className="font-semibold text-base [overflow-wrap:anywhere]">{title}</h2>
           <p className="text-ink-soft [overflow-wrap:anywhere]">
             Asked by {inert(by)} at <Time iso={at} />: “{inert(reason)}”
           </p>
@@ -62,6 +64,8 @@ export function ApprovalCard({ approval }: { approval: Approval }) {
       {details.length > 0 && <Sentences sentences={details} />}
       {approval.kind === "release" ? (
         <Requests requests={approval.requests} />
+      ) : approval.kind === "erasure" ? (
+        <AccentLink href={`/erasure?id=${approval.erasureId}`}>The objects, and the backups that keep them</AccentLink>
       ) : (
         <AccentLink href={`/history?repair=${approval.repairId}`}>The whole plan</AccentLink>
       )}

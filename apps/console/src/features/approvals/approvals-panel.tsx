@@ -19,7 +19,7 @@ export function ApprovalsPanel() {
       <PageHeader
         title="Approvals"
         above={<ParentLink href="/quarantine">Quarantine</ParentLink>}
-        sentence="Releases and repairs that await a second person."
+        sentence="Releases, repairs and erasures that await a second person."
       />
       <div className="mb-8 flex flex-col gap-4">
         {approvals === undefined && <Unavailable error={error} what="the approvals" />}

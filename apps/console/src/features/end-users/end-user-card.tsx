@@ -16,6 +16,7 @@ import { NameLink } from "@/ui/link";
 import { Empty, Section } from "@/ui/page";
 import { Time } from "@/ui/time";
 import { LiftDialog } from "../blocks/lift-dialog";
+import { EraseUserButton, UserErasures } from "../erasure/user-erasure";
 import { usePermission } from "../shell/use-permission";
 import { endUserQuery } from "./search";
 
@@ -25,6 +26,7 @@ const LOGINS: Readonly<Record<EndUser["login"], string>> = {
   password: "With a password",
   "identity-provider": "Through the identity provider, which also ends their sessions",
   disabled: "Disabled by an operation of the application",
+  deleted: "The account was deleted",
   none: "No account",
 };
 
@@ -40,6 +42,7 @@ export function EndUserCard({ principal }: { principal: string }) {
   if (data === undefined) return <p className="text-ink-faint">Looking up…</p>;
   const [user] = data;
   if (!user) return <Empty title={`${inert(principal)} has no account and no sanctions`} />;
+  const isUser = user.principal.startsWith("user:");
   const objects = user.objects.map((object) => (
     <p key={object}>
       <NameLink href={`/state/${encodeURIComponent(object)}`}>{inert(object)}</NameLink>
@@ -55,6 +58,7 @@ export function EndUserCard({ principal }: { principal: string }) {
         {user.sanctions.map((sanction) => (
           <Sanction key={sanction.effect} sanction={sanction} onChange={() => void refetch()} />
         ))}
+        {isUser && <UserErasures user={user.principal} />}
         <Facts
           facts={[
             ["Login", LOGINS[user.login]],
@@ -67,7 +71,10 @@ export function EndUserCard({ principal }: { principal: string }) {
             ],
           ]}
         />
-        {user.login === "password" && <LogOut user={user.principal} />}
+        <div className="flex flex-wrap items-center gap-3">
+          {user.login === "password" && <LogOut user={user.principal} />}
+          {isUser && <EraseUserButton user={user.principal} />}
+        </div>
       </div>
     </Section>
   );

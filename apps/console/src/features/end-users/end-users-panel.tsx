@@ -22,7 +22,7 @@ export function EndUsersPanel() {
       <PageHeader
         title="End users"
         above={<ParentLink href="/clients">Clients</ParentLink>}
-        sentence="Find a user of the application, lift a sanction, or log them out."
+        sentence="Find a user of the application, lift a sanction, log them out, or erase their past."
       />
       <Content />
     </>
@@ -67,7 +67,9 @@ function Search({ fields }: { fields: readonly string[] }) {
       </Form>
       <div aria-live="polite" className="flex flex-col gap-8">
         {principals.length === 0 && search.data?.length === 0 && (
-          <Empty title="No end user matches">Enter the whole value, as they registered it.</Empty>
+          <Empty title="No end user matches">
+            Enter the whole value, as they registered it. A deleted account is found only by its ID.
+          </Empty>
         )}
         {principals.map((principal) => (
           <EndUserCard key={principal} principal={principal} />

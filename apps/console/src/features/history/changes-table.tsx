@@ -66,7 +66,7 @@ export function ChangesTable({ label, changes, selection }: ChangesTableProps) {
                 {change.objectCount > OBJECTS_SHOWN && ` and ${change.objectCount - OBJECTS_SHOWN} more`}
               </Cell>
               <Cell data-label={last} className="[overflow-wrap:anywhere]">
-                {change.check === undefined ? change.status : inert(change.check)}
+                {change.check === undefined ? (change.erasedAt ? "Erased" : change.status) : inert(change.check)}
                 {change.detail && <span className="block text-ink-soft text-xs">{inert(change.detail)}</span>}
               </Cell>
               <Cell>
@@ -98,6 +98,12 @@ function ChangeDetails({ change }: { change: Change }) {
       <h3 className="font-medium">Request {requestId.slice(0, 10)}</h3>
       <p className="text-ink-soft">
         Position {position}, run by {executionServer} in epoch {epoch} with version {applicationVersion.slice(0, 10)}.
+        {change.erasedAt && (
+          <>
+            {" "}
+            Its input and reply were erased at <Time iso={change.erasedAt} />.
+          </>
+        )}
       </p>
       <AuditedValues
         label="Show before and after"

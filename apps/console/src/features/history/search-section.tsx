@@ -140,7 +140,15 @@ function PastObject({ object, at }: { object: string; at: string }) {
       {data && (
         <p className="break-all">
           {inert(object)} at <Time iso={at} />:{" "}
-          {data.exists ? <code className="font-mono text-xs">{inert(data.text)}</code> : "it did not exist."}
+          {data.erasedAt ? (
+            <>
+              version {data.number}, which was erased at <Time iso={data.erasedAt} />.
+            </>
+          ) : data.exists ? (
+            <code className="font-mono text-xs">{inert(data.text)}</code>
+          ) : (
+            "it did not exist."
+          )}
         </p>
       )}
     </AuditedValues>

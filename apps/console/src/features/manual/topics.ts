@@ -11,6 +11,7 @@ const TOPICS: ReadonlyMap<string, string> = new Map([
   ["/clients", "docs/operate/clients.md"],
   ["/effects", "docs/develop/effects.md#set-destinations"],
   ["/end-users", "docs/operate/support.md"],
+  ["/erasure", "docs/operate/erasure.md"],
   ["/history", "docs/operate/history.md"],
   ["/incidents", "docs/operate/incidents.md"],
   ["/isolation", "docs/security/isolation.md"],

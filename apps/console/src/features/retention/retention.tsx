@@ -99,7 +99,7 @@ function Problems({ retention: { problem, hold, replicas } }: { retention: Reten
   );
 }
 
-function policyFacts({ policy, horizon, movingTo, replicas }: Retention): Fact[] {
+function policyFacts({ policy, horizon, movingTo, replicas, erasureDelayMs }: Retention): Fact[] {
   const { maxAgeMs, maxBytes, archiveFolder } = policy;
   const withoutHorizon = replicas.some(({ horizonSlot }) => horizonSlot) ? "Not known yet" : "All of it";
   return [
@@ -118,6 +118,12 @@ function policyFacts({ policy, horizon, movingTo, replicas }: Retention): Fact[]
         )}
         {movingTo !== null && <span className="text-ink-soft">; the next snapshot is being written</span>}
       </span>,
+    ],
+    [
+      "Deleted accounts",
+      <NameLink key="erasure" href="/erasure">
+        {erasureDelayMs === null ? "Erased on request" : `Erased after ${formatDuration(erasureDelayMs)}`}
+      </NameLink>,
     ],
   ];
 }

@@ -65,6 +65,7 @@ export const actions: readonly Command[] = [
   action("Schedule backups", "/storage?action=schedule", "backup.schedule", "backups.setSchedule"),
   action("Verify a backup", "/storage#recent", "backup.run", "backups.verify"),
   action("Change the retention limits", "/storage?action=retention", "retention.manage", "retention.set"),
+  action("Erase an end user or objects", "/erasure?action=erase", "erasure.run", "erasures.run", "forget delete gdpr"),
   action("Place or lift a hold", "/erasure#holds", "retention.manage", "holds.*", "legal evidence erasure"),
   action("Acknowledge an incident", "/incidents", "incident.acknowledge", "incidents.*", "add note"),
   action("Subscribe to alerts", "/alerts#new-subscription", "subscription.own", "subscriptions.add"),

@@ -11,6 +11,7 @@ const otherWords: Readonly<Record<string, string>> = {
   "/alerts/channels": "deliveries heartbeat smtp",
   "/applications": "deploy rollback operations",
   "/blocks": "bans allowlist",
+  "/erasure": "gdpr privacy deleted receipts",
   "/isolation": "convictions detectors drills sandbox",
   "/nodes": "servers masters hosts regulator manager execution",
   "/people": "users roles sessions api tokens sso",

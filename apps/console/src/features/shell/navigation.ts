@@ -50,6 +50,7 @@ export const sections = [
       { href: "/load", title: "Load" },
       { href: "/state", title: "State", also: "/history" },
       { href: "/effects", title: "Effects" },
+      { href: "/erasure", title: "Erasure" },
     ],
   },
   {

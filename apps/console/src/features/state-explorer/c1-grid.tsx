@@ -37,7 +37,9 @@ export function C1Grid({ versions, names, answered, selected, onSelect }: C1Grid
               </button>
             </RowHeader>
             <Cell>
-              <Status tone={versionTones[version.status]}>{version.status}</Status>
+              <Status tone={version.erasedAt ? "idle" : versionTones[version.status]}>
+                {version.erasedAt ? `${version.status}, erased` : version.status}
+              </Status>
             </Cell>
             {copiesOf(version, names, answered).map((copy) => (
               <CopyCell key={copy.server} copy={copy} isExpected={version.status === "verified"} />

@@ -13,9 +13,10 @@ import { useDialog } from "@/ui/forms/dialog-host";
 import { ReasonDialog } from "@/ui/forms/form-dialog";
 import { ScrollBox } from "@/ui/scroll-box";
 import { Status } from "@/ui/status";
+import { Time } from "@/ui/time";
 import { usePermission } from "../shell/use-permission";
 
-export function VersionValue({ object, version: { number, c1 } }: { object: string; version: StateVersion }) {
+export function VersionValue({ object, version: { number, c1, erasedAt } }: { object: string; version: StateVersion }) {
   const mayRead = usePermission("payload.read");
   const mayUnmask = usePermission("payload.unmask");
   const [value, setValue] = useState<ObjectValue>();
@@ -31,6 +32,12 @@ export function VersionValue({ object, version: { number, c1 } }: { object: stri
         onClose={close}
       />
     ));
+  if (erasedAt !== undefined)
+    return (
+      <Status tone="idle" wrap>
+        Its value was erased at <Time iso={erasedAt} />
+      </Status>
+    );
   if (hasSecretValue(object)) return <p className="text-ink-faint">The value of a credential is never shown.</p>;
   if (!mayUnmask) return <p className="text-ink-faint">Values require the reviewer, approver or admin role.</p>;
   return (

@@ -151,6 +151,7 @@ function compileObject(type: string, object: ObjectDefinition, report: Report): 
     ...compileInvariants(object, schema?.json, report),
     ...compileSensitive(object.sensitive, schema?.json, [object.key], report),
     ...(Object.keys(object.lookups ?? {}).length > 0 && { lookups: object.lookups ?? {} }),
+    ...(object.keepHistory ? { keepHistory: true } : {}),
     ...(object.deletable ? { deletable: true } : {}),
   };
 }

@@ -97,6 +97,7 @@ export const SHAPES = {
     lookups: z.record(text, text).optional(),
     linked: z.boolean().optional(),
     anyKey: z.boolean().optional(),
+    keepHistory: z.boolean().optional(),
     deletable: z.boolean().optional(),
     ...invariantShapes(),
   }),

@@ -75,6 +75,8 @@ const OF_TYPE: Kinds<ObjectContract> = {
   confidential: (from, to) =>
     without(confidentialOf(from), confidentialOf(to)).map((field) => `"${field}" is no longer confidential`),
   sensitive: lostSensitive,
+  keepHistory: (from, to) =>
+    from.keepHistory && !to.keepHistory ? ["deleted objects no longer keep their history"] : [],
 };
 
 const OF_OPERATION: Kinds<TestedOperation> = {

@@ -210,6 +210,8 @@ export interface ObjectContract extends InvariantsContract {
   /** Its keys may contain any string, escaped. Keys of linked types always may. */
   readonly anyKey?: true;
   readonly deletable?: true;
+  /** Deleting one of its objects erases nothing. */
+  readonly keepHistory?: true;
 }
 
 /** One object of the initial state. */

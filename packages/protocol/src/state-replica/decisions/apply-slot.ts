@@ -10,6 +10,7 @@ import {
   type Decision,
   type Digest,
   type Epoch,
+  mayAffectErasure,
   type ObjectClusterNumber,
   type RequestId,
   type SlotDecisions,
@@ -154,12 +155,16 @@ function verify(
   let batch = store.undecidedOf(digest);
   if (!batch) {
     const fetched = takeFetched(replica, digest);
-    if (!fetched) return;
+    if (!fetched) {
+      replica.stream.lastDeletionSlot = slot.slot;
+      return;
+    }
     store.ended.add(store.drop(conflictsWith(replica, fetched.summary)), "overtaken", slot);
     batch = store.insert(place(fetched));
     passByFetched(replica, fetched.summary);
   }
   replica.stream.fetched.delete(digest);
+  if (batch.records.some(mayAffectErasure)) replica.stream.lastDeletionSlot = slot.slot;
   store.verify(batch);
   replica.reports.decided(digest);
   for (const { cluster } of batch.summary.links) consequences.clusters.add(cluster);

@@ -42,6 +42,8 @@ const RESTARTED_AGAIN_MS = 2_000;
 export class StreamState {
   /** The last applied slot. */
   appliedThrough: Slot = 0;
+  /** No later slot has applied a change that matters to the waiting period of erasure. */
+  lastDeletionSlot: Slot = 0;
   /** The last journalled slot. Any slots applied since had no decisions. */
   journalledThrough: Slot = 0;
   /** Everything up to this slot is applied or queued. */
@@ -77,6 +79,7 @@ export class StreamState {
   /** Continues after this slot, with a state that did not come from the stream. */
   restartAt(slot: Slot): void {
     this.appliedThrough = slot;
+    this.lastDeletionSlot = slot;
     this.journalledThrough = slot;
     this.fetched.clear();
     this.forgetQueued();

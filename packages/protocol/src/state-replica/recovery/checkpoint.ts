@@ -169,6 +169,7 @@ function readStream(reader: ByteReader, { stream, regulator, journal }: Replica)
   stream.journalledThrough = reader.integer();
   stream.appliedThrough = stream.journalledThrough;
   stream.coveredThrough = stream.journalledThrough;
+  stream.lastDeletionSlot = stream.journalledThrough;
   regulator.decided = { server: reader.text(), epoch: reader.integer() };
   regulator.server = regulator.decided.server;
   regulator.epoch = regulator.decided.epoch;

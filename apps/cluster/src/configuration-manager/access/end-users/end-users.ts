@@ -8,7 +8,15 @@ import {
   userOf,
   valueAtPath,
 } from "@redoubt/application/internal";
-import { isEndUser, isUserId, LOGOUT_OPERATION, parseStored, type RequestId, userPrincipal } from "@redoubt/shared";
+import {
+  isAbsent,
+  isEndUser,
+  isUserId,
+  LOGOUT_OPERATION,
+  parseStored,
+  type RequestId,
+  userPrincipal,
+} from "@redoubt/shared";
 import { AdministrationError, UnconfirmedOrder } from "../../api/actor.ts";
 import type { History } from "../../application/history/stream-types.ts";
 import { describeReply, type SystemRequests } from "../../effects/system-requests.ts";
@@ -116,15 +124,17 @@ export class EndUsers {
     const id = userOf(principal) ?? "";
     const credential = objectName(CREDENTIAL, id);
     const own = types.flatMap(({ type, idField }) => (idField === undefined ? [objectName(type.type, id)] : []));
+    const deleted = new Set<string>();
     const [stored, blocks, quarantined] = await Promise.all([
-      this.#read(isUserId(id) ? [credential, ...own] : []),
+      this.#read(isUserId(id) ? [credential, ...own] : [], deleted),
       this.#parts.blocks.of(principal),
       this.#parts.quarantined(principal, QUARANTINED_READ),
     ]);
     const withCredential = isDisabled(String(valueAtPath(stored.get(credential), "verifier")))
       ? "disabled"
       : "password";
-    const withoutPassword = OF_IDENTITY_PROVIDER.test(id) ? "identity-provider" : "none";
+    const withoutAccount = deleted.has(credential) ? "deleted" : "none";
+    const withoutPassword = OF_IDENTITY_PROVIDER.test(id) ? "identity-provider" : withoutAccount;
     return {
       principal,
       foundBy,
@@ -134,11 +144,12 @@ export class EndUsers {
     };
   }
 
-  /** The verified values of those objects that exist. */
-  async #read(objects: readonly string[]): Promise<Map<string, unknown>> {
+  /** The verified values of those objects that exist. Those that once did are added to `deleted`. */
+  async #read(objects: readonly string[], deleted?: Set<string>): Promise<Map<string, unknown>> {
     if (objects.length === 0) return new Map();
     const { history } = this.#parts;
     const stored = [...(await history.valuesAt(objects, await history.end()))];
+    for (const [name, { bytes }] of stored) if (bytes !== null && isAbsent(bytes)) deleted?.add(name);
     const values = stored.map(([name, { bytes }]) => [name, JSON.parse(parseStored(bytes ?? "null").text)] as const);
     return new Map(values.filter(([, value]) => value !== null));
   }

@@ -19,7 +19,7 @@ export interface EndUser {
   principal: string;
   /** `ID`, `reference`, or the names of unique fields. */
   foundBy: string;
-  login: "password" | "identity-provider" | "disabled" | "none";
+  login: "password" | "identity-provider" | "disabled" | "deleted" | "none";
   /** The application's objects for this user. */
   objects: string[];
   /** The most severe first. */

@@ -56,6 +56,7 @@ export class ChangeValues {
     for (const each of placed) {
       const { record } = each;
       const change = factsOf(each);
+      this.#range.watch?.(change, record.writes);
       if (!select || select(change, record.writes)) changes.push(this.#withValues(change, record));
       for (const { object, number, bytes } of record.writes)
         if (!objects || objects(object)) this.#remember(object, { number, bytes });

@@ -7,7 +7,7 @@ import {
   replaceSecrets,
 } from "@redoubt/application/internal";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
-import { hasSecretValue, parseStored, type RequestId, type Slot } from "@redoubt/shared";
+import { hasSecretValue, isErased, parseStored, type RequestId, type Slot } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import type { StateLink } from "../../links/state-link.ts";
 import { MASK, maskedInput } from "../../quarantine/review/quarantine-payload.ts";
@@ -16,7 +16,7 @@ import type { ObjectValues } from "../state-explorer/object-values.ts";
 import { compareCursors, cursorAfterSlot, cursorOf, parseCursor } from "./cursor.ts";
 import { type HistoryFilter, rangeOf } from "./filter.ts";
 import type { History, HistoryChange, HistoryCursor, HistoryRange } from "./stream-types.ts";
-import { isOwnObject, summaryOf } from "./summary.ts";
+import { erasureOf, isOwnObject, summaryOf } from "./summary.ts";
 import type { ChangeDetail, ChangeSummary, FoundChanges, PastObject } from "./types.ts";
 
 const JOB = "A history search";
@@ -124,6 +124,8 @@ export class HistorySearch {
     for await (const { changes } of history.read(range))
       for (const write of changes.flatMap(({ writes }) => writes)) [number, bytes] = [write.number, write.after];
     const { schemaVersion, text } = parseStored(bytes ?? "null");
+    if (isErased(bytes))
+      return { object, at, number, exists: true, schemaVersion, text: "null", maskedFields: [], ...erasureOf(bytes) };
     const exists = text !== "null";
     const shown = unmask || !exists ? { text, maskedFields: [] } : await values.masked(object, text);
     return { object, at, number, exists, schemaVersion, ...shown };
@@ -132,7 +134,7 @@ export class HistorySearch {
 
 /** Inputs of built-in operations may hold credentials and stored values. */
 function inputOf(change: HistoryChange, contracts: readonly ContractJson[], unmask: boolean): string | null {
-  if (isReserved(change.operation) || change.operation === GENESIS_OPERATION) return null;
+  if (isReserved(change.operation) || change.operation === GENESIS_OPERATION || isErased(change.input)) return null;
   let input: unknown = JSON.parse(change.input);
   for (const contract of contracts) {
     const secrets = operationOf(contract, change.operation)?.secrets;

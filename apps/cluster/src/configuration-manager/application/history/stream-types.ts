@@ -1,5 +1,5 @@
 /** The stream of verified changes, as search, check, repair and the change feed see it. */
-import type { Digest, Epoch, RequestId, ServerName } from "@redoubt/shared";
+import type { ChangeRecord, Digest, Epoch, RequestId, ServerName } from "@redoubt/shared";
 
 /** `SLOT.INDEX`: the place before the change with that index among those that the slot verified. */
 export type HistoryCursor = string;
@@ -65,6 +65,8 @@ export interface HistoryRange {
   readonly isUrgent?: boolean | undefined;
   /** Other changes are skipped before their values are looked up. */
   readonly select?: ((change: ChangeFacts, written: readonly { readonly object: string }[]) => boolean) | undefined;
+  /** Gets every change with what it wrote, which needs no look-up. */
+  readonly watch?: ((change: ChangeFacts, written: ChangeRecord["writes"]) => void) | undefined;
   /** Reads and writes of other objects are left out. */
   readonly objects?: ((object: string) => boolean) | undefined;
   readonly withoutReads?: boolean | undefined;

@@ -15,6 +15,8 @@ export interface ChangeSummary {
   applicationVersion: string;
   /** The HTTP status of its reply. */
   status: number | null;
+  /** When its input and reply were erased. It then has no status. */
+  erasedAt?: string;
   /** The first objects that it wrote, without index objects, and how many there are. */
   objects: string[];
   objectCount: number;
@@ -30,7 +32,7 @@ export interface FoundChanges {
 }
 
 export interface ChangeDetail extends Omit<ChangeSummary, "objects">, ReplayChanges {
-  /** JSON text without secrets. Null for Redoubt's own operations. */
+  /** JSON text without secrets. Null for Redoubt's own operations, and if it was erased. */
   input: string | null;
 }
 
@@ -44,6 +46,8 @@ export interface PastObject {
   /** JSON text. */
   text: string;
   maskedFields: string[];
+  /** When the value was erased. The text is then `null`. */
+  erasedAt?: string;
 }
 
 export interface CheckedChange extends ChangeSummary {

@@ -274,7 +274,11 @@ describe("applying", () => {
     const { run, attack } = await attacked(() => ({ needsTwoPersons: () => true }));
     const { id } = await run.plan([attack]);
     await run.repairs.apply({ id, reason: "theft", includeLater: true, sendNewEffects: false }, ADMIN);
-    const approvals = new Approvals({ repairs: run.repairs, quarantine: { asks: { list: async () => [] } } as never });
+    const approvals = new Approvals({
+      repairs: run.repairs,
+      erasures: { awaitingApproval: [] } as never,
+      quarantine: { asks: { list: async () => [] } } as never,
+    });
     const [asked] = await approvals.all();
     expect(asked?.details.at(-1)).toContain("Includes later requests");
     const order = { approvalId: asked?.approvalId ?? "", reason: "too broad" };

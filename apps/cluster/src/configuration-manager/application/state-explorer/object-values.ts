@@ -7,6 +7,7 @@ import type { ApplicationVersions } from "../versions/application-versions.ts";
 import type { Degrees } from "../../replication/degrees/degrees.ts";
 import type { StateLink } from "../../links/state-link.ts";
 import { droppedNote, type HorizonMark } from "./horizon.ts";
+import { erasureTimeOf } from "./object-versions.ts";
 import type { ObjectValue } from "./types.ts";
 
 type Masked = Pick<ObjectValue, "text" | "maskedFields">;
@@ -54,6 +55,15 @@ export class ObjectValues {
       if (typeof bytes === "string") holders.set(bytes, [...(holders.get(bytes) ?? []), server]);
     }
     for (const [bytes, servers] of holders) if (servers.length >= needed) return { bytes, servers };
+    const held = answers.flatMap(
+      ({ versions }) => versions.find((each) => each.c1 === c1 && each.number === number) ?? [],
+    );
+    const erased = held.flatMap((version) => erasureTimeOf(version) ?? []).sort((one, other) => one - other);
+    if (erased.length >= needed)
+      throw new AdministrationError(
+        "not-found",
+        `Version ${number} of ${object} was erased at ${new Date(erased[needed - 1] ?? 0).toISOString()}.`,
+      );
     if (holders.size === 0 && answers.length >= needed)
       throw new AdministrationError(
         "not-found",

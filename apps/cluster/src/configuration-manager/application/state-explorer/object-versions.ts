@@ -49,6 +49,7 @@ export function mergeVersions(
   const ended = new Set(
     described.flatMap(({ versions: held }) => held.filter(({ status }) => status === "invalid").map(keyOfEnded)),
   );
+  const erasures = new Map<StateVersion, number[]>();
   for (const { server, versions: held } of described) {
     for (const version of held) {
       const { number, epoch, c1, requestId, executionServer, record, end } = version;
@@ -76,13 +77,24 @@ export function mergeVersions(
       const mark = marks.of(server, record);
       known.replicas.push({ server, c1, ...(mark ? { mark } : {}) });
       versions.set(key, known);
+      const erasedAt = erasureTimeOf(version);
+      if (erasedAt !== undefined) erasures.set(known, [...(erasures.get(known) ?? []), erasedAt]);
     }
+  }
+  for (const [version, times] of erasures) {
+    const agreed = times.find((time) => 2 * times.filter((each) => each === time).length > version.replicas.length);
+    if (agreed !== undefined) version.erasedAt = new Date(agreed).toISOString();
   }
   for (const { server } of described) markUnreadable(versions, server, marks.corruptVersions(server));
   const ascending = [...versions.values()].sort(
     (left, right) => left.number - right.number || left.epoch - right.epoch,
   );
   return fillIn(ascending);
+}
+
+/** A replica may send any number. */
+export function erasureTimeOf({ erasedAt }: Held): number | undefined {
+  return erasedAt === undefined || Number.isNaN(new Date(erasedAt).getTime()) ? undefined : erasedAt;
 }
 
 const keyOfEnded = ({ number, epoch, c1 }: Held): string => `${number}.${epoch} ${c1}`;

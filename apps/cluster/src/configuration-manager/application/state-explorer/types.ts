@@ -34,6 +34,8 @@ export interface StateVersion extends VersionSummary {
   /** Slot of the decision that verified it. */
   slot: number | null;
   changeDigest: string | null;
+  /** When its value was erased, if most of the replicas that have the version say so. */
+  erasedAt?: string;
   /** Only of an invalid version: why it is invalid, in a sentence. */
   why?: string;
 }

@@ -160,6 +160,17 @@ export class Backups {
     return { ...this.summary(), progress, schedule, destinations, history, ...files, verifying, target };
   }
 
+  /** The backups that are not known to be gone, oldest first. The time is null for those that the history has forgotten. */
+  get files(): { file: string; endedAt: string | null }[] {
+    const { lastGood, history, scheduledFiles } = this.#state;
+    const runs = [...history, ...(lastGood ? [lastGood] : [])].filter(isWritten).reverse();
+    const kept = runs.filter((run) => !this.#isPruned(run) && !this.#missing.ids.has(run.id));
+    const files = new Map<string, string | null>(scheduledFiles.map(({ file }) => [file, null]));
+    for (const run of runs) if (!kept.includes(run)) files.delete(run.file);
+    for (const { file, endedAt } of kept) files.set(file, endedAt);
+    return [...files].map(([file, endedAt]) => ({ file, endedAt }));
+  }
+
   get #folder(): string {
     return this.#state.schedule?.folder ?? dataLayout(this.#parts.data).defaultBackups;
   }

@@ -1,11 +1,13 @@
 /** A job of each kind that works on the application's data, with the result that it must have. */
 import { writeFileSync } from "node:fs";
+import type { ManagerStore } from "@redoubt/database";
 import { expect } from "vitest";
 import { z } from "zod";
 import { ownProcessIdentity } from "../../../adapters/supervisor/process-identity.ts";
 import { type RunRecord, writeRunRecord } from "../../../archive/backup-records.ts";
 import { Accounts } from "../../application/data-export/accounts.test-support.ts";
 import { Verifications } from "../../application/data-export/verifications.ts";
+import { Clinic, DAY_MS } from "../../application/erasure/clinic.test-support.ts";
 import { HistoryChecks } from "../../application/history/checks.ts";
 import { StoredHistory } from "../../application/history/stored-history.test-support.ts";
 import { RepairStore } from "../../application/repairs/repair-store.ts";
@@ -83,6 +85,35 @@ export async function repair(stage: "plan" | "apply" | "restored"): Promise<Boot
         expect(run.pausedFor).toBeUndefined();
         if (state === "abandoned") expect(run.incidents.get("repair:1")?.title).toContain("abandoned");
         else expect(run.cluster.objects()).toEqual(state === "applied" ? repaired : recorded);
+      },
+    };
+  };
+}
+
+export function erasure(store: ManagerStore, isScheduled: boolean): Boot {
+  const clinic = new Clinic(store);
+  clinic.register("a");
+  clinic.leave("a");
+  if (isScheduled) clinic.now += 31 * DAY_MS;
+  return async ({ jobs, outside }) => {
+    // Being killed at a read of the database is like being killed at the next write.
+    const killable = <Table extends object>(table: Table): Table =>
+      new Proxy(table, {
+        get(target, name: string) {
+          const call = (...args: unknown[]) => Reflect.apply(Reflect.get(target, name) as () => unknown, target, args);
+          return /^(add|update|leaveOut|finish|record)$/.test(name)
+            ? (...args: unknown[]) => outside(() => call(...args))
+            : call;
+        },
+      });
+    const tables = { ...store, erasures: killable(store.erasures), deletions: killable(store.deletions) };
+    const erasures = await clinic.open({ jobs, database: { answering: (work) => work(tables) } }, outside);
+    return {
+      start: () => isScheduled || erasures.run({ selection: { users: ["a"] }, reason: "on request" }, ada),
+      async check() {
+        expect(clinic.erased).toEqual(["$credential/a 1", "user/a 1"]);
+        expect(await erasures.list({ limit: 9 })).toMatchObject([{ state: "done", receipt: { versions: 2 } }]);
+        expect([await store.deletions.count(), clinic.audited[0]?.action]).toEqual([0, "erasures.finish"]);
       },
     };
   };

@@ -1,7 +1,17 @@
-import { describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";
+import { emptyStore } from "../../application/erasure/clinic.test-support.ts";
 import { type Boot, type Interruption, runInterrupted } from "../../testing/interruptions.test-support.ts";
-import { backup, historyCheck, indexBuild, indexVerification, release, repair } from "./data-jobs.test-support.ts";
+import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
+import {
+  backup,
+  erasure,
+  historyCheck,
+  indexBuild,
+  indexVerification,
+  release,
+  repair,
+} from "./data-jobs.test-support.ts";
 import type { JobKind } from "./overlaps.ts";
 import {
   degreeChange,
@@ -19,6 +29,12 @@ vi.mock("../../application/history/judge.ts", async (original) => ({
     close: async () => undefined,
   }),
 }));
+
+let database: TestDatabase;
+beforeAll(async () => {
+  database = await startTestDatabase();
+}, DATABASE_START_MS);
+afterAll(() => database.stop());
 
 interface Scenario {
   readonly world: () => Boot | Promise<Boot>;
@@ -45,6 +61,10 @@ const SCENARIOS: Record<JobKind, Record<string, Scenario>> = {
     "that is planned": { world: () => repair("plan"), failure: /Plan it again/ },
     "that is applied": { world: () => repair("apply") },
     "whose database is restored": { world: () => repair("restored"), failure: /for example .* restore/, isNew: true },
+  },
+  erasure: {
+    "on request": { world: async () => erasure(await emptyStore(database), false), isNew: true },
+    "that is due": { world: async () => erasure(await emptyStore(database), true), isNew: true },
   },
   check: { "of the history": { world: historyCheck, isNew: true } },
   review: { "of two requests": { world: release } },

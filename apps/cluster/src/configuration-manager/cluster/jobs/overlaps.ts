@@ -12,6 +12,7 @@ const TABLE = {
   "index-cleanup": { refusedBy: [], waitsFor: ["index-build"] },
   "index-verification": { refusedBy: [], waitsFor: [] },
   repair: { refusedBy: ["repair"], waitsFor: [] },
+  erasure: { refusedBy: [], waitsFor: ["repair", "backup"] },
   check: { refusedBy: ["check"], waitsFor: [] },
   review: { refusedBy: [], waitsFor: [] },
   backup: { refusedBy: ["backup"], waitsFor: [] },

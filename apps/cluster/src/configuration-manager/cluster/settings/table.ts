@@ -154,6 +154,15 @@ export const CLUSTER_SETTINGS: readonly Setting[] = [
     read: ({ settings }) => settings.rejuvenationMs,
   },
   {
+    name: "erasureDelayMs",
+    description:
+      "How long the past values of deleted accounts and sensitive objects stay; 0 until an administrator erases them.",
+    kind: "number",
+    fallback: "30 days",
+    option: ["settings", "erasureDelayMs"],
+    read: ({ settings }) => settings.erasureDelayMs,
+  },
+  {
     name: "metadataRetentionMs",
     description: "How long the masters keep the metadata of every version; 0 for ever.",
     kind: "number",

@@ -16,6 +16,7 @@ import { CLUSTER_SETTINGS, currentValue, type Setting, settingNamed } from "./ta
 const METADATA_RETENTION_MS_MIN = 60_000;
 /** The period in which all server processes are replaced, one after the other. */
 const REJUVENATION_MS_MIN = 10 * 60_000;
+const ERASURE_DELAY_MS_MIN = 10_000;
 
 interface Options {
   readonly door?: Partial<ListenerOptions>;
@@ -26,11 +27,16 @@ interface Options {
 type Sections = Record<string, Record<string, unknown> | undefined>;
 
 /** Throws UsageError naming the flag. */
-export function checkPeriods({ metadataRetentionMs, rejuvenationMs }: Partial<Record<string, string>>): void {
+export function checkPeriods(settings: Partial<Record<string, string>>): void {
+  const { erasureDelayMs, metadataRetentionMs, rejuvenationMs } = settings;
   const isShort = (ms: string | undefined, least: number): boolean => Number(ms) > 0 && Number(ms) < least;
   if (isShort(metadataRetentionMs, METADATA_RETENTION_MS_MIN))
     throw new UsageError(
       `--setting metadataRetentionMs: 0 (keeps everything) or at least ${durationText(METADATA_RETENTION_MS_MIN)} expected`,
+    );
+  if (isShort(erasureDelayMs, ERASURE_DELAY_MS_MIN))
+    throw new UsageError(
+      `--setting erasureDelayMs: 0 (only on request) or at least ${durationText(ERASURE_DELAY_MS_MIN)} expected`,
     );
   if (isShort(rejuvenationMs, REJUVENATION_MS_MIN))
     throw new UsageError(

@@ -21,7 +21,11 @@ async function asked(rerun: boolean, isHeld = false) {
   await desk.record();
   const release = (by = ada, again = rerun) => quarantine.release({ requestId, reason: "needed", rerun: again }, by);
   await release();
-  const approvals = new Approvals({ quarantine, repairs: { awaitingApproval: [] } as never });
+  const approvals = new Approvals({
+    quarantine,
+    repairs: { awaitingApproval: [] } as never,
+    erasures: { awaitingApproval: [] } as never,
+  });
   const [{ approvalId = "", title = "" } = {}] = await approvals.all();
   const answer = (outcome: Parameters<Approvals["answer"]>[0], by = ben) =>
     approvals.answer(outcome, { approvalId, reason: "seen" }, by);

@@ -1,6 +1,8 @@
-/** The inbox of the two-person rule. It stores nothing: what was asked is kept with the requests and with the repair. */
+/** The inbox of the two-person rule. It stores nothing: what was asked is kept with the requests, the repair or the erasure. */
+import type { ErasureRow } from "@redoubt/database";
 import { choiceText, type RequestId } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
+import type { Erasures } from "../../application/erasure/erasures.ts";
 import type { RepairRecord } from "../../application/repairs/repair-store.ts";
 import type { Repairs } from "../../application/repairs/repairs.ts";
 import type { Quarantine } from "../review/quarantine.ts";
@@ -13,6 +15,7 @@ import type { Approval, ApprovalAnswer } from "./types.ts";
 interface ApprovalsParts {
   readonly quarantine: Pick<Quarantine, "asks" | "decide" | "dropAsk" | "shownTo">;
   readonly repairs: Pick<Repairs, "awaitingApproval" | "approve" | "dropApproval">;
+  readonly erasures: Pick<Erasures, "awaitingApproval" | "approve" | "dropApproval">;
 }
 
 interface Answering {
@@ -31,20 +34,22 @@ export class Approvals {
     this.#parts = parts;
   }
 
-  get ofRepairs(): Approval[] {
-    return this.#parts.repairs.awaitingApproval.flatMap(ofRepair);
+  /** Those that are known without the database. */
+  get ofHistory(): Approval[] {
+    const { repairs, erasures } = this.#parts;
+    return [...repairs.awaitingApproval.flatMap(ofRepair), ...erasures.awaitingApproval.map(ofErasure)];
   }
 
   /** Oldest first. */
   async all(): Promise<Approval[]> {
     const releases = (await this.#parts.quarantine.asks.list()).map(ofRelease);
-    return [...releases, ...this.ofRepairs].sort((one, other) => one.at.localeCompare(other.at));
+    return [...releases, ...this.ofHistory].sort((one, other) => one.at.localeCompare(other.at));
   }
 
   async shownTo(actor: Actor): Promise<Approval[]> {
     const { quarantine } = this.#parts;
     const shown = (await this.all()).map(async (each) =>
-      each.kind === "repair" ? each : { ...each, requests: await quarantine.shownTo(actor, each.requests) },
+      each.kind !== "release" ? each : { ...each, requests: await quarantine.shownTo(actor, each.requests) },
     );
     return Promise.all(shown);
   }
@@ -53,7 +58,7 @@ export class Approvals {
     const { approvalId, reason } = order;
     const ask = (await this.#parts.quarantine.asks.list()).find(({ id }) => id === approvalId);
     // Nothing is awaited from here to the call that changes a repair, so that call sees the same request.
-    const approval = ask ? ofRelease(ask) : this.ofRepairs.find((each) => each.approvalId === approvalId);
+    const approval = ask ? ofRelease(ask) : this.ofHistory.find((each) => each.approvalId === approvalId);
     if (!approval)
       throw new AdministrationError("not-found", "approvalId: nothing with this ID awaits approval.", "approvalId");
     checkActor(outcome, approval, actor);
@@ -78,19 +83,22 @@ export class Approvals {
       sentence: `${approval.title}: ${endingOf(done)}`,
       jobId: done?.jobId ?? null,
       repairId,
+      erasureId: approval.kind === "erasure" ? approval.erasureId : null,
     };
   }
 
   async #approve(approval: Approval, order: Answering, actor: Actor): Promise<BulkDecision | null> {
-    const { quarantine, repairs } = this.#parts;
+    const { quarantine, repairs, erasures } = this.#parts;
+    if (approval.kind === "erasure") return erasures.approve(approval.erasureId, actor).then(() => null);
     if (approval.kind === "repair") return repairs.approve(approval.repairId, order.reason, actor).then(() => null);
     const requestIds = approval.requests.map(({ requestId }) => requestId as RequestId);
     return quarantine.decide({ kind: "release", requestIds, rerun: approval.rerun }, order, actor);
   }
 
   async #drop(approval: Approval, ask: ReleaseAsk | undefined, note: string, actor: Actor): Promise<null> {
-    const { quarantine, repairs } = this.#parts;
-    if (approval.kind === "repair") await repairs.dropApproval(approval.repairId, `${actor.name} has ${note}`);
+    const { quarantine, repairs, erasures } = this.#parts;
+    if (approval.kind === "erasure") await erasures.dropApproval(approval.erasureId, `${actor.name} has ${note}`);
+    else if (approval.kind === "repair") await repairs.dropApproval(approval.repairId, `${actor.name} has ${note}`);
     else if (ask) await quarantine.dropAsk(ask, note, actor);
     return null;
   }
@@ -123,6 +131,17 @@ function ofRelease({ id, by, at, reason, rerun, count, rows }: ReleaseAsk): Appr
     requests: rows.map(toSummary),
   };
 }
+
+const ofErasure = ({ id, title, objectCount, requestedBy, requestedAt, reason }: ErasureRow): Approval => ({
+  kind: "erasure",
+  approvalId: `erasure-${id}`,
+  title,
+  details: [`Erases the past values of ${counted(objectCount, "object")} for good. No repair can bring them back.`],
+  by: requestedBy,
+  at: requestedAt.toISOString(),
+  reason,
+  erasureId: id,
+});
 
 function ofRepair({ id, requested, options, counts, redo, selection }: RepairRecord): Approval[] {
   if (requested === null) return [];

@@ -43,7 +43,7 @@ export class ApprovalNotices {
   readonly #parts: NoticeParts;
   #notices: Map<string, Notice> | undefined;
   #answers: Promise<unknown> = Promise.resolve();
-  #repairs = "";
+  #ofHistory = "";
   #dueAt = 0;
   #isWorking = false;
 
@@ -67,10 +67,10 @@ export class ApprovalNotices {
 
   /** To be called regularly. It reads the database only after a change, and once a minute while something waits. */
   async poll(now: number): Promise<void> {
-    const repairs = this.#parts.approvals.ofRepairs.map(({ approvalId }) => approvalId).join();
-    if (this.#isWorking || (now < this.#dueAt && repairs === this.#repairs)) return;
+    const ofHistory = this.#parts.approvals.ofHistory.map(({ approvalId }) => approvalId).join();
+    if (this.#isWorking || (now < this.#dueAt && ofHistory === this.#ofHistory)) return;
     this.#isWorking = true;
-    this.#repairs = repairs;
+    this.#ofHistory = ofHistory;
     this.#dueAt = now + RETRY_MS;
     try {
       await this.#update();
@@ -116,7 +116,9 @@ export class ApprovalNotices {
     await incidents.close(`${KIND}:${id}`, `it was ${ending}`);
     const isUser = (await people.list()).some(({ email, state }) => email === by && state === "active");
     if (!isUser || ending.startsWith(`withdrawn by ${by}:`)) return;
-    const path = id.startsWith("repair-") ? `/history?repair=${id.split("-")[1]}` : "/quarantine?state=all";
+    const [kind = "", subject] = id.split("-");
+    const path =
+      { repair: `/history?repair=${subject}`, erasure: `/erasure?id=${subject}` }[kind] ?? "/quarantine?state=all";
     await this.#mail(by, `Answered: ${title}`, `What you asked for was ${ending}`, path);
   }
 
@@ -161,7 +163,7 @@ function incidentOf({ approvalId, title, by }: Approval): Parameters<Incidents["
 }
 
 function deadlineText(approval: Approval): string {
-  if (approval.kind === "repair") return "";
+  if (approval.kind !== "release") return "";
   const [first] = approval.requests.flatMap(({ heldUntil }) => heldUntil ?? []).sort();
   return first === undefined ? "" : ` within ${formatDuration(Math.max(0, Date.parse(first) - Date.now()))}`;
 }

@@ -1,4 +1,4 @@
-/** The inbox of releases and repairs that await a second person. */
+/** The inbox of releases, repairs and erasures that await a second person. */
 import { z } from "zod";
 import { identifierInput, reasonInput } from "../../api/inputs.ts";
 import type { Permission } from "../../api/permissions.ts";

@@ -15,7 +15,8 @@ interface Asked {
 
 export type Approval =
   | (Asked & { kind: "release"; rerun: boolean; requests: QuarantineSummary[] })
-  | (Asked & { kind: "repair"; repairId: number });
+  | (Asked & { kind: "repair"; repairId: number })
+  | (Asked & { kind: "erasure"; erasureId: string });
 
 export interface ApprovalAnswer {
   approvalId: string;
@@ -25,4 +26,5 @@ export interface ApprovalAnswer {
   /** The job of an approved release. */
   jobId: string | null;
   repairId: number | null;
+  erasureId: string | null;
 }

@@ -10,7 +10,7 @@ import {
   maskedNames,
   operationOf,
 } from "@redoubt/application/internal";
-import { type DryRunResult, hasSecretValue, parseStored } from "@redoubt/shared";
+import { type DryRunResult, erasedAtOf, hasSecretValue, parseStored } from "@redoubt/shared";
 import { MASK, pointerTo } from "./quarantine-payload.ts";
 import type { FieldChange, ObjectChange, ReplayChanges } from "./replay-types.ts";
 
@@ -78,10 +78,17 @@ export function describeChanges({ reply, writes, omittedWrites }: DryRunResult, 
   };
 }
 
+function erasedText(text: string | null): string | null {
+  const at = new Date(erasedAtOf(text) ?? Number.NaN);
+  return Number.isNaN(at.getTime()) ? null : `"(erased at ${at.toISOString()})"`;
+}
+
 const effectName = (delivery: unknown): string =>
   isRecord(delivery) && typeof delivery.name === "string" ? delivery.name.slice(0, 64) : "unknown";
 
 function describeReply(text: string, view: ReplayView, renderer: Renderer): ReplayChanges["reply"] {
+  const erased = erasedText(text);
+  if (erased) return { status: null, body: erased };
   const reply = parse(text);
   if (!isRecord(reply) || typeof reply.status !== "number") return { status: null, body: '"(not a valid reply)"' };
   const hiddenTypes = view.unmask ? [] : quotedTypes(view, reply.status);
@@ -110,6 +117,13 @@ function describeWrite(write: DryRunResult["writes"][number], view: ReplayView, 
   const [before, after] = [storedValue(write.before), storedValue(write.after)];
   if (write.before === write.after) return { object, change: "unchanged", fields: [] };
   const change = before === undefined ? "created" : after === undefined ? "deleted" : "changed";
+  const [erasedBefore, erasedAfter] = [erasedText(write.before), erasedText(write.after)];
+  if (erasedBefore || erasedAfter) {
+    // What is left is listed as if the other side were absent.
+    const left = { ...write, before: erasedBefore ? null : write.before, after: erasedAfter ? "null" : write.after };
+    const { fields } = describeWrite(left, view, renderer);
+    return { object, change, fields: [{ field: "", before: erasedBefore, after: erasedAfter }, ...fields] };
+  }
   // An effect's payload copies application data under other names, and invalid JSON cannot be masked by field.
   const isOpaque = object.startsWith("$") || typeof before === "string" || typeof after === "string";
   if (isOpaque && !view.unmask && !hasSecretValue(object)) renderer.hidden();

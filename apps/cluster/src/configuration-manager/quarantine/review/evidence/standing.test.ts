@@ -97,7 +97,11 @@ test.each([
   const { desk, requestId, decide, title } = await reviewOf((each) => each.hold());
   await desk.quarantine.twoPersonRule.set(["rule"], "ada");
   await decide("release");
-  const approvals = new Approvals({ quarantine: desk.quarantine, repairs: { awaitingApproval: [] } as never });
+  const approvals = new Approvals({
+    quarantine: desk.quarantine,
+    repairs: { awaitingApproval: [] } as never,
+    erasures: { awaitingApproval: [] } as never,
+  });
   const [{ id: approvalId = "" } = {}] = await desk.quarantine.asks.list([requestId]);
   await approvals.answer(how, { approvalId, reason: "wrong account" }, actor);
   expect(await title()).toBe(`Release ${how}`);
