@@ -2,10 +2,9 @@
  * Deployments that change indexes, on a real cluster under write load: planted duplicates, a cancellation, `kill -9` of every
  * process halfway, an upgrade of indexed values, and a rollback. `INDEX_OBJECTS` sets the number of objects.
  */
-import { join } from "node:path";
 import { afterAll, expect } from "vitest";
-import { projectRoot } from "../../tooling/setup/workspaces.mjs";
-import { ApplicationFolders, type Edit } from "../applications/application-folders.ts";
+import { ApplicationFolders } from "../applications/application-folders.ts";
+import { INDEXED, INVENTORY, UPGRADED } from "../applications/inventory-versions.ts";
 import { outputOf } from "../harness/command.ts";
 import { callUntilAnswered } from "../harness/http.ts";
 import { after, check, countFrom, useCluster } from "../harness/suite.ts";
@@ -17,47 +16,10 @@ const SHELVES = 20;
 const WRITERS = 8;
 /** The writers use one object in this many. Writes to all objects would add a second pass of the same length. */
 const SPREAD = 20;
-const SOURCE = join(projectRoot, "e2e", "applications", "inventory");
 
-const cluster = useCluster(["--app", SOURCE, "--production"]);
+const cluster = useCluster(["--app", INVENTORY, "--production"]);
 const { caller } = cluster;
-const folders = new ApplicationFolders(SOURCE);
-
-const INDEXED: Edit[] = [
-  {
-    file: "contract.ts",
-    from: "deletable: true",
-    to: 'deletable: true, unique: [["code"]], indexes: { shelved: { by: ["shelf"], order: ["price"], sum: ["price"] } }',
-  },
-  {
-    file: "contract.ts",
-    from: "    remove: {",
-    to: `    list: {
-      title: "List", readOnly: true, input: z.object({ shelf: text, after: z.string().optional() }), output: z.unknown(),
-      access: [
-        { query: "item", where: { shelf: "{shelf}" }, limit: 500, after: "{after}", count: true, sum: ["price"], as: "page" },
-        { find: "item", where: { code: "{page[].code}" }, as: "holders" },
-      ],
-    },
-    remove: {`,
-  },
-  {
-    file: "acceptance.ts",
-    from: "  remove: {",
-    to: `  list: { reply: ({ data: { page, holders } }) => ({ items: [...page], held: holders.length, count: page.count, sums: page.sums, next: page.next }) },
-  remove: {`,
-  },
-];
-/** Also renames the first shelf. */
-const UPGRADED: Edit[] = [
-  ...INDEXED,
-  { file: "contract.ts", from: "schema: item,", to: "schema: item, version: 2," },
-  ...(["execution.ts", "acceptance.ts"] as const).map((file) => ({
-    file,
-    from: "export default",
-    to: 'export const upgrades = { item: { 2: (item) => ({ ...item, shelf: item.shelf === "shelf-0" ? "front" : item.shelf }) } };\nexport default',
-  })),
-];
+const folders = new ApplicationFolders(INVENTORY);
 
 interface Item {
   readonly id: string;

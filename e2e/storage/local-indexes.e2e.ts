@@ -1,0 +1,188 @@
+/**
+ * Takes a folder of 0.4.0, whose indexes are objects, through everything that moves or rebuilds an index, and compares every
+ * query result with that release's and with the rows that the clients have stored. E2E_RELEASE_FOLDER names a built checkout.
+ */
+import { join } from "node:path";
+import { afterAll, expect } from "vitest";
+import { ApplicationFolders, type Edit } from "../applications/application-folders.ts";
+import { INDEXED, INVENTORY, QUERIED_BY_WRITE, UPGRADED } from "../applications/inventory-versions.ts";
+import { callUntilAnswered, type Json } from "../harness/http.ts";
+import { signalAll } from "../harness/processes.ts";
+import { builtRelease } from "../harness/release.ts";
+import { check, countFrom, scratch, useStoppedCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+
+const OBJECTS = countFrom("INDEX_OBJECTS", 2_000);
+const LIMIT_MS = 120_000 + 15 * OBJECTS;
+const SHELVES = ["front", "shelf-0", "shelf-1", "shelf-2"];
+
+/** A second index, which no upgrade touches. */
+const BY_CODE: Edit[] = [
+  { file: "contract.ts", from: "indexes: {", to: 'indexes: { coded: { order: ["-code"] },' },
+  {
+    file: "contract.ts",
+    from: "    remove: {",
+    to: `    summary: {
+      title: "Summary", readOnly: true, input: z.object({}), output: z.unknown(),
+      access: [{ query: "item", order: ["-code"], offset: 40, limit: 60, count: true, as: "page" }],
+    },
+    remove: {`,
+  },
+  {
+    file: "acceptance.ts",
+    from: "  remove: {",
+    to: "  summary: { reply: ({ data: { page } }) => ({ items: [...page], count: page.count }) },\n  remove: {",
+  },
+];
+
+const cluster = useStoppedCluster("upgraded");
+const restored = useStoppedCluster("restored");
+const folders = new ApplicationFolders(INVENTORY);
+afterAll(() => folders.remove());
+
+const itemOf = (id: number, serial: number) => ({
+  id: `item-${id}`,
+  code: `code-${serial}`,
+  shelf: `shelf-${serial % 3}`,
+  price: (serial * 7_919) % 1_009,
+});
+const model = new Map<string, ReturnType<typeof itemOf>>();
+let serial = 0;
+
+async function succeed(operation: string, input: object) {
+  const reply = await callUntilAnswered(cluster.caller, operation, input, { deadlineMs: LIMIT_MS });
+  expect(reply.status, `${operation}: ${reply.text}`).toBe(200);
+  return reply;
+}
+
+const request = async (operation: string, input: object): Promise<Json> => (await succeed(operation, input)).json;
+
+/** Returns the request's ID. */
+async function put(first: number, count: number): Promise<string> {
+  const items = Array.from({ length: count }, (_, at) => itemOf(first + at, ++serial));
+  const { headers } = await succeed("put", { items });
+  for (const item of items) model.set(item.id, item);
+  return String(headers["redoubt-request-id"]);
+}
+
+/** Changes some rows, adds some and deletes one. */
+async function write(): Promise<void> {
+  await put(serial % OBJECTS, 30);
+  await put(OBJECTS + serial, 5);
+  const [id = ""] = model.keys();
+  await request("remove", { id });
+  model.delete(id);
+}
+
+const onShelf = (shelf: string) =>
+  [...model.values()]
+    .filter((item) => item.shelf === shelf)
+    .sort((left, right) => left.price - right.price || (left.id < right.id ? -1 : 1));
+
+/** Returns the replies, with their cursors. */
+async function expectResults(): Promise<Json[]> {
+  const replies = [await request("summary", {})];
+  const byCode = [...model.values()].sort((left, right) => (left.code < right.code ? 1 : -1));
+  expect(replies).toEqual([{ items: byCode.slice(40, 100), count: model.size }]);
+  for (const shelf of SHELVES) {
+    const [expected, pages] = [onShelf(shelf), [await request("list", { shelf })]];
+    while (pages.at(-1).next !== null) pages.push(await request("list", { shelf, after: pages.at(-1).next }));
+    expect(pages.flatMap(({ items }) => items)).toEqual(expected);
+    const price = expected.reduce((sum, item) => sum + item.price, 0);
+    expect(pages[0]).toMatchObject({ count: expected.length, sums: { price } });
+    replies.push(...pages);
+  }
+  return replies;
+}
+
+/** Whether the change that stores a new row has index pages. */
+async function writesPages(): Promise<boolean> {
+  const requestId = await put(OBJECTS + serial, 1);
+  // The search waits for the masters' decision.
+  await cluster.api.history.search.query({ filter: { requestId } });
+  const { versions } = await cluster.api.state.versions.query({ requestId, limit: 100 });
+  expect(versions.map(({ object }) => object)).toContainEqual(expect.stringMatching(/^item\//));
+  return versions.some(({ object }) => object.startsWith("$index/"));
+}
+
+const isRootDeleted = async (): Promise<boolean> =>
+  (await cluster.redoubt("state", "value", "$index/item.coded/0", "--reason", "a test")).deleted;
+
+let before: Json[] = [];
+
+const prepared = check("0.4.0 stores rows, and indexes them again after an upgrade of their schema", async () => {
+  const old = cluster.with({ checkout: await builtRelease("eaa15223") });
+  await old.start(["--app", folders.make(1, [...INDEXED, ...BY_CODE])]);
+  for (let first = 0; first < OBJECTS; first += 100) await put(first, 100);
+  await old.redoubt("app", "deploy", folders.make(2, [...UPGRADED, ...BY_CODE]));
+  for (const item of onShelf("shelf-0")) model.set(item.id, { ...item, shelf: "front" });
+  await write();
+  expect(await old.redoubt("state", "list", "$index/item.coded/")).not.toEqual([]);
+  before = await expectResults();
+  await old.cutPower();
+});
+
+const moved = check("the upgraded folder gives the same replies without a deployment", [prepared], async () => {
+  const { seconds } = await cluster.start();
+  expect(await expectResults()).toEqual(before);
+  await until("the stored pages are deleted", LIMIT_MS, async () => {
+    const { build } = await cluster.api.applications.status.query();
+    return !build?.isCleaning && (await isRootDeleted());
+  });
+  expect(await expectResults()).toEqual(before);
+  await write();
+  await expectResults();
+  expect(await writesPages()).toBe(false);
+  return `started in ${seconds.toFixed(1)} s`;
+});
+
+const repaired = check("history checks pass, and a repair of changes from both times shows", [moved], async () => {
+  expect((await cluster.redoubt("history", "check")).counts.failed).toBe(0);
+  const { id } = await cluster.redoubt("repair", "plan", "--operation", "remove");
+  await cluster.redoubt("repair", "apply", `${id}`, "--reason", "a test");
+  expect((await request("summary", {})).count).toBe(model.size + 2);
+  const undo = await cluster.redoubt("repair", "undo", `${id}`);
+  await cluster.redoubt("repair", "apply", `${undo.id}`, "--reason", "a test");
+  await expectResults();
+});
+
+const switched = check("a deployment makes an index objects, and its rollback local again", [repaired], async () => {
+  await cluster.redoubt("app", "deploy", folders.make(3, [...UPGRADED, ...BY_CODE, ...QUERIED_BY_WRITE]));
+  const [cheapest] = onShelf("front");
+  expect(await request("sell", { shelf: "front" })).toEqual([cheapest?.id]);
+  model.delete(cheapest?.id ?? "");
+  await write();
+  await expectResults();
+  expect(await writesPages()).toBe(true);
+  await cluster.api.applications.rollback.mutate({ reason: "a test" });
+  await until("the rollback has ended", LIMIT_MS, async () => {
+    const { build } = await cluster.api.applications.status.query();
+    return build?.state === "done" && build.version === 2;
+  });
+  await write();
+  await expectResults();
+  expect(await writesPages()).toBe(false);
+});
+
+const joined = check("replicas that join build the indexes, and all agree with the rows", [switched], async () => {
+  await cluster.redoubt("degree", "apply", "state-replica", "--count", "5");
+  await write();
+  await until("every replica has its indexes", LIMIT_MS, async () => {
+    const [active] = (await cluster.api.applications.status.query()).versions;
+    return active?.servers.loaded === active?.servers.of;
+  });
+  // Three equal replies are needed, so the new replicas have to answer too.
+  const frozen = ["state-replica-1", "state-replica-2"].map((name) => cluster.pidOf(name));
+  signalAll(frozen, "SIGSTOP");
+  await expectResults().finally(() => signalAll(frozen, "SIGCONT"));
+});
+
+check("a restored backup gives the same replies", [joined], async () => {
+  const file = join(scratch.data, "inventory.backup");
+  await cluster.redoubt("backup", file);
+  await cluster.stop();
+  await restored.redoubt("restore", file, "--port-base", String(restored.portBase), "--allow-revoked-credentials");
+  restored.caller.key = cluster.caller.key;
+  await restored.start();
+  await expectResults();
+});
