@@ -167,10 +167,6 @@ const switched = check("a deployment makes an index objects, and its rollback lo
 const joined = check("replicas that join build the indexes, and all agree with the rows", [switched], async () => {
   await cluster.redoubt("degree", "apply", "state-replica", "--count", "5");
   await write();
-  await until("every replica has its indexes", LIMIT_MS, async () => {
-    const [active] = (await cluster.api.applications.status.query()).versions;
-    return active?.servers.loaded === active?.servers.of;
-  });
   // Three equal replies are needed, so the new replicas have to answer too.
   const frozen = ["state-replica-1", "state-replica-2"].map((name) => cluster.pidOf(name));
   signalAll(frozen, "SIGSTOP");

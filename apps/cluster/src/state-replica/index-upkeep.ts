@@ -41,6 +41,16 @@ export class IndexUpkeep {
   readonly #nameVersions = (): void =>
     this.#parts?.driver().input({ kind: "readyVersions", versions: [...this.#parts.applications.ready] });
 
+  /**
+   * Leaves out the versions whose indexes are being built, so that their deployment waits. A replica that has the indexes of
+   * none, as after a join, would serve the active version no better, and must not hold up a rollback.
+   */
+  reported(loaded: readonly string[]): readonly string[] {
+    const { core, applications } = this.#parts ?? {};
+    const isBuilt = (version: string): boolean => core?.hasIndexesOf(version) === true;
+    return [...(applications?.ready ?? [])].some(isBuilt) ? loaded.filter(isBuilt) : loaded;
+  }
+
   async list({ token, prefix, after }: ListKeysEffect): Promise<void> {
     while (this.#parts) {
       const { store, driver, server } = this.#parts;

@@ -141,6 +141,7 @@ interface Reporting {
   readonly testing: AcceptanceTesting;
   readonly supplied: SuppliedSnapshots;
   readonly upkeep: StoreUpkeep;
+  readonly indexes: IndexUpkeep;
   readonly history: ReplicaHistory;
   readonly erasure: ErasureRunner;
   readonly limits: LimitWarnings;
@@ -148,7 +149,7 @@ interface Reporting {
 
 function healthOf(
   { core, journal, store, driver }: Pick<OpenReplica, "core" | "journal" | "store" | "driver">,
-  { testing, supplied, upkeep, history, erasure, limits }: Reporting,
+  { testing, supplied, upkeep, indexes, history, erasure, limits }: Reporting,
 ): () => HealthPart {
   // A replica that has restarted does its share once it has a new epoch, its test threads and its indexes, and has caught up.
   let hasRejoined = false;
@@ -159,7 +160,7 @@ function healthOf(
   return (): HealthPart => ({
     ready: true,
     role: core.transfer.state === "member" ? "member" : "learner",
-    applications: testing.versions().filter((version) => core.hasIndexesOf(version)),
+    applications: indexes.reported(testing.versions()),
     counters: {
       steps: driver.steps,
       appliedThrough: core.appliedThrough,
@@ -274,6 +275,9 @@ export async function openReplica(
   server.onStop(close);
   await driver.load();
   await indexes.build(reportReplay(server));
-  const health = healthOf({ core, journal, store, driver }, { testing, supplied, upkeep, history, erasure, limits });
+  const health = healthOf(
+    { core, journal, store, driver },
+    { testing, supplied, upkeep, indexes, history, erasure, limits },
+  );
   return { core, journal, store, driver, isStarting: testing.isStarting, health, close };
 }

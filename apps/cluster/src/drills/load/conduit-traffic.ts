@@ -6,7 +6,7 @@ import type { Judgement, SeenRequest } from "./lanes.ts";
 import { type DrillTraffic, reportUnexpected } from "./traffic.ts";
 import { bodyOf, call, startTurns } from "./turns.ts";
 
-export type ConduitStep = "publish" | "list" | "delete" | "change-password";
+export type ConduitStep = "publish" | "list" | "comment" | "delete" | "change-password";
 
 export interface Author {
   readonly url: string;
@@ -53,6 +53,10 @@ const STEPS: Readonly<Record<ConduitStep, Step>> = {
     const slugs = page?.articles.map(({ slug }) => slug).join();
     return [outcome, slugs === author.slugs.slice(0, PAGE).join() && page?.articlesCount === author.slugs.length];
   },
+  comment: async (author) => [
+    await call(author, "add-comment", { slug: author.slugs[0], comment: { body: "A drill wrote this." } }),
+    true,
+  ],
   delete: async (author) => [await call(author, "delete-article", { slug: author.slugs.shift() }), true],
   async "change-password"(author) {
     const password = randomUUID();

@@ -35,14 +35,16 @@ export const SERVICE_DRILLS: readonly ServiceDrill[] = [
   drill("C1", failing("reply-derived")),
   drill("C2", failing("reply-derived")),
   drill("C3", failing("reply-derived")),
-  drill("C4", { acts: ["rollback"] }),
+  // The earlier result names versions that the ticket's pin lacks, or leaves out some that it has.
+  drill("C4", { ...failing("completeness"), acts: ["malformed"] }),
   drill("C5", failing("unique")),
   // A bystander's request may come first, and its operation may not reach that type at all.
   drill("C6", { ...failing("access-template"), acts: ["read-outside-scope"] }, ["list"]),
   drill("C7", { ...failing("results-in"), acts: ["forged-ticket"] }),
   drill("C8", failing("credential"), ["change-password", "list"]),
   drill("C9", failing("emits"), ["publish", "delete", "list"]),
-  drill("C10", failing("index")),
+  // Writes query the index of comments, so its pages are objects.
+  drill("C10", failing("index"), ["comment", "list"]),
 ];
 
 const OPENAPI_LIMIT_MS = 5_000;

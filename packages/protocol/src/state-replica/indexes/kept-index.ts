@@ -32,6 +32,7 @@ export interface KeptParts {
   /** By key in the store. */
   readonly cache: RecentlyUsed<string, PageRow>;
   readonly verifiedBytesOf: (object: string) => string | null;
+  readonly countColdRead: () => void;
 }
 
 /** The pages that differ from the verified ones if `rows` had these values. */
@@ -85,6 +86,7 @@ export class KeptIndex implements IndexPages {
     const key = this.prefix + page;
     const cached = cache.get(key);
     if (cached) return cached.value;
+    this.#parts.countColdRead();
     const row = rows.get(key);
     if (!row && this.port.mustExist(page)) throw new Error(`page ${page} is missing`);
     const value: unknown = row ? JSON.parse(fromUtf8(row)) : null;

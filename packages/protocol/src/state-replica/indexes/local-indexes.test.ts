@@ -44,7 +44,8 @@ class Host {
         return values.size;
       },
     };
-    this.indexes = new LocalIndexes(this.rows, { verified, verifiedHead: headOf } as never, open, 40);
+    const objects = { verified, verifiedHead: headOf, countColdRead: () => undefined };
+    this.indexes = new LocalIndexes(this.rows, objects as never, open, 40);
     this.#answers.length = 0;
     this.want(this.#wanted);
     return this.indexes;

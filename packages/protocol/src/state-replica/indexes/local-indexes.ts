@@ -68,7 +68,8 @@ export class LocalIndexes {
     cacheBytesMax: number,
   ) {
     const verifiedBytesOf = (object: string) => objects.verifiedHead(object)?.stored.bytes ?? null;
-    this.#parts = { rows, cache: new RecentlyUsed(cacheBytesMax), verifiedBytesOf };
+    const countColdRead = () => objects.countColdRead();
+    this.#parts = { rows, cache: new RecentlyUsed(cacheBytesMax), verifiedBytesOf, countColdRead };
     this.#objects = objects;
     this.#open = open;
   }

@@ -45,6 +45,8 @@ interface Deriving {
   readonly index: number;
   readonly versions: readonly VersionAtPoint[];
   readonly characters: number;
+  /** Of local indexes. They count as work, so that a deep offset is not free. */
+  readonly pages: number;
 }
 
 export class DerivedReads {
@@ -100,9 +102,11 @@ export class DerivedReads {
     const versions: VersionAtPoint[] = [];
     let isComplete = true;
     let characters = input.length;
-    const pages = pagesAt(replica.store, state, needs);
+    let pages = 0;
+    const pageOf = pagesAt(replica.store, state, needs);
     const readPage: ReadPage = (definition, page) => {
-      const value = pages(definition, page);
+      const value = pageOf(definition, page);
+      pages++;
       isComplete &&= value !== undefined;
       return value;
     };
@@ -120,7 +124,7 @@ export class DerivedReads {
       this.#finish(step, open, index, failureOf(resolved.reason, resolved.detail, versions));
     else {
       const name = `${open.round.id}/${index}`;
-      this.#deriving.set(name, { open, index, versions, characters });
+      this.#deriving.set(name, { open, index, versions, characters, pages });
       this.#characters += characters;
       const { scope } = resolved;
       const { access, results, policy } = scope ?? {};
@@ -134,10 +138,10 @@ export class DerivedReads {
   derived({ hasher }: Replica, step: Step, name: string, outcome: DerivedOutcome): void {
     const deriving = this.#deriving.get(name);
     if (!deriving) return;
-    const { open, index, versions, characters } = deriving;
+    const { open, index, versions, characters, pages } = deriving;
     this.#deriving.delete(name);
     this.#characters -= characters;
-    const work = workOfReads(versions.length, characters);
+    const work = workOfReads(versions.length + pages, characters);
     if (outcome.kind === "reply")
       this.#finish(step, open, index, {
         kind: "reply",

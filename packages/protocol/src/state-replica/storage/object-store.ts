@@ -80,6 +80,11 @@ export class ObjectStore {
     return this.#coldReads >= this.#coldReadsMax;
   }
 
+  /** For a read of another row, which uses up the same allowance. */
+  countColdRead(): void {
+    this.#coldReads++;
+  }
+
   newest(object: string): StoredVersion | undefined {
     return (this.#pending.get(object)?.at(-1) ?? this.verifiedHead(object))?.stored;
   }
