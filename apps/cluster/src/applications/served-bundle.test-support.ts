@@ -1,5 +1,5 @@
 /** One bundle without servers: its state in memory, with the regulator's validation, a real worker and a real test thread. */
-import { StoredData, type StoredRecord } from "@redoubt/application/internal";
+import { StoredData, type StoredRead, type StoredRecord } from "@redoubt/application/internal";
 import { canonicalJson, excessOf } from "@redoubt/shared";
 import { finishedInput, startOf } from "../execution-server/execution-values.ts";
 import { createHasher } from "../runtime/hasher.ts";
@@ -24,7 +24,9 @@ export class ServedBundle {
   readonly #application: LoadedApplication;
   readonly #served;
   readonly #data: StoredData;
-  readonly #state: Map<string, string>;
+  readonly #state = new Map<string, string>();
+  /** Of the local indexes, by definition and name. */
+  readonly #pages = new Map<string, unknown>();
   readonly #read = (object: string): string | null => this.#state.get(object) ?? null;
   readonly #tester;
   readonly #pool;
@@ -36,7 +38,7 @@ export class ServedBundle {
     this.#application = application;
     this.#served = serveContract(application, createHasher());
     this.#data = new StoredData(application.contract);
-    this.#state = new Map(application.contract.genesis.map(({ object, value }) => [object, canonicalJson(value)]));
+    for (const { object, value } of application.contract.genesis) this.#set(object, canonicalJson(value));
     this.#tester = createAcceptanceWorker({
       application,
       timeLimitMs: LIMIT_MS,
@@ -62,7 +64,7 @@ export class ServedBundle {
 
   readonly store = (object: string, value: unknown): void => {
     const { writes } = this.#withIndexes([{ object, value: canonicalJson(value) }]);
-    for (const write of writes) this.#state.set(write.object, write.value);
+    for (const write of writes) this.#set(write.object, write.value);
   };
 
   /** Runs and tests a request, and stores nothing. */
@@ -79,10 +81,20 @@ export class ServedBundle {
       applicationVersion,
       seed: execution,
     };
+    let isLocal = false;
+    const readPage = (definition: string, page: string): unknown => {
+      isLocal = true;
+      return this.#pages.get(definition + page) ?? null;
+    };
     const resolved = contract.operations[operation]?.scoped
-      ? this.#data.resolve(ticket, ticket.input, this.#read)
+      ? this.#data.resolve(ticket, ticket.input, this.#read, undefined, readPage)
       : undefined;
     if (resolved?.kind === "failed") return { end: resolved.reason, detail: resolved.detail };
+    const provided = (resolved?.scope.reads ?? []).map((object) => ({ object, bytes: this.#read(object) }));
+    if (resolved && isLocal) {
+      const { results, policy } = resolved.scope;
+      return this.#derive({ ...ticket, reads: provided, results, policy });
+    }
     const effect = {
       ...ticket,
       kind: "execute",
@@ -90,7 +102,7 @@ export class ServedBundle {
       deadlineMs: LIMIT_MS,
       disposable: false,
       verifiesFailures: false,
-      provided: (resolved?.scope.reads ?? []).map((object) => ({ object, bytes: this.#read(object) })),
+      provided,
       attempt: 1,
       requestId: "r" as never,
     } as const;
@@ -99,8 +111,8 @@ export class ServedBundle {
       this.#pool.start(startOf(contract, effect));
     });
     if ("end" in output) return output;
-    const provided = output.writes.map(({ object }) => ({ object, bytes: this.#read(object) }));
-    const own = finishedInput(contract, { ...effect, provided }, output);
+    const written = output.writes.map(({ object }) => ({ object, bytes: this.#read(object) }));
+    const own = finishedInput(contract, { ...effect, provided: written }, output);
     const { status, body } = own.reply;
     const reply = `{"body":${body},"status":${status}}`;
     const detail = excessOf({ input: ticket.input, reply, writes: own.writes });
@@ -118,8 +130,7 @@ export class ServedBundle {
   /** Stores the change if it passes. */
   readonly run = async (operation: string, input: unknown, principal?: string): Promise<Outcome> => {
     const outcome = await this.attempt(operation, input, principal);
-    if (outcome.end === "pass")
-      for (const { object, after } of outcome.record?.writes ?? []) this.#state.set(object, after);
+    if (outcome.end === "pass") for (const { object, after } of outcome.record?.writes ?? []) this.#set(object, after);
     return outcome;
   };
 
@@ -129,6 +140,30 @@ export class ServedBundle {
 
   async close(): Promise<void> {
     await Promise.all([this.#tester.close(), this.#pool.close()]);
+  }
+
+  #set(object: string, bytes: string): void {
+    const rowOf = (each: string | null) => ({ object: each, record: null });
+    for (const definition of this.#data.localIndexes) {
+      const index = this.#data.openIndex(definition);
+      const pages = {
+        get: (page: string) => this.#pages.get(definition + page) ?? null,
+        set: (page: string, value: unknown) => this.#pages.set(definition + page, value),
+      };
+      if (object.startsWith(index.objects))
+        index.update(pages, object.slice(index.objects.length), rowOf(this.#read(object)), rowOf(bytes));
+    }
+    this.#state.set(object, bytes);
+  }
+
+  #derive(read: StoredRead): Promise<Outcome> {
+    return new Promise((resolve) =>
+      this.#tester.derive(read, (outcome) => {
+        if (outcome.kind === "reply") resolve({ end: "pass", ...JSON.parse(outcome.text) });
+        else
+          resolve(outcome.kind === "failed" ? { end: outcome.check, detail: outcome.detail } : { end: outcome.kind });
+      }),
+    );
   }
 
   #test(record: StoredRecord): Promise<Outcome> {
