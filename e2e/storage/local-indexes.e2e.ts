@@ -109,12 +109,15 @@ const isRootDeleted = async (): Promise<boolean> =>
   (await cluster.redoubt("state", "value", "$index/item.coded/0", "--reason", "a test")).deleted;
 
 let before: Json[] = [];
+/** The tests of the second version would reject the earlier changes, whose shelves it renames. */
+let deployedAt = "";
 
 const prepared = check("0.4.0 stores rows, and indexes them again after an upgrade of their schema", async () => {
   const old = cluster.with({ checkout: await builtRelease("eaa15223") });
   await old.start(["--app", folders.make(1, [...INDEXED, ...BY_CODE])]);
   for (let first = 0; first < OBJECTS; first += 100) await put(first, 100);
   await old.redoubt("app", "deploy", folders.make(2, [...UPGRADED, ...BY_CODE]));
+  deployedAt = new Date().toISOString();
   for (const item of onShelf("shelf-0")) model.set(item.id, { ...item, shelf: "front" });
   await write();
   expect(await old.redoubt("state", "list", "$index/item.coded/")).not.toEqual([]);
@@ -137,7 +140,8 @@ const moved = check("the upgraded folder gives the same replies without a deploy
 });
 
 const repaired = check("history checks pass, and a repair of changes from both times shows", [moved], async () => {
-  expect((await cluster.redoubt("history", "check")).counts.failed).toBe(0);
+  const { counts } = await cluster.redoubt("history", "check", "--since", deployedAt);
+  expect(counts).toMatchObject({ passed: 7, failed: 0, unjudged: 0 });
   const { id } = await cluster.redoubt("repair", "plan", "--operation", "remove");
   await cluster.redoubt("repair", "apply", `${id}`, "--reason", "a test");
   expect((await request("summary", {})).count).toBe(model.size + 2);
