@@ -11,6 +11,7 @@ export * from "./conspiracy.ts";
 export * from "./drill-adversaries.ts";
 export { IMPLANT_TRIGGER, LEAK_ENCODINGS } from "./drill-forms.ts";
 export * from "./drill-titles.ts";
+export * from "./erasure-adversaries.ts";
 export * from "./execution-adversaries.ts";
 export { changeFirstNumber } from "./json-tampering.ts";
 export * from "./message-adversaries.ts";

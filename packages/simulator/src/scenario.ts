@@ -17,6 +17,7 @@ import { checkC2 } from "./checkers/replicas/c2.ts";
 import { checkClosings } from "./checkers/masters/closings.ts";
 import { checkEpochExclusion } from "./checkers/masters/epoch-exclusion.ts";
 import { checkFailures } from "./checkers/clients/failures.ts";
+import { checkErasures } from "./checkers/replicas/erasures.ts";
 import { checkHorizons } from "./checkers/replicas/horizons.ts";
 import { checkIndexBuild, checkLocalIndexes } from "./checkers/index-build.ts";
 import { checkLearning } from "./checkers/clients/learning.ts";
@@ -56,6 +57,7 @@ import { withGreedyCaller, withNarrowWindow } from "./worlds/greedy.ts";
 import { buildingIndexes } from "./worlds/index-builds.ts";
 import { withJoins } from "./worlds/membership/joins.ts";
 import { withMinorityDown } from "./worlds/outages/minority-down.ts";
+import { withErasures } from "./worlds/retention/erasures.ts";
 import { withRetention } from "./worlds/retention/horizons.ts";
 
 export interface SeedResult {
@@ -103,6 +105,9 @@ const INDEX_BUILD_EVERY = 20;
 /** In one seed in this many, the board's clients race for the same keys and unique values. */
 const CONFLICTS_EVERY = 8;
 
+/** In one seed in this many, the manager orders erasures. */
+const ERASURES_EVERY = 9;
+
 /** One seed in this many runs with a retention horizon. */
 const RETENTION_EVERY = 7;
 
@@ -136,6 +141,7 @@ const CHECKERS: readonly Checker[] = [
   checkAppendOnly,
   checkC2,
   checkHorizons,
+  checkErasures,
   checkClosings,
   checkEpochExclusion,
   checkLeases,
@@ -212,7 +218,8 @@ function vary(plan: WorldPlan): WorldPlan {
       : serving;
   const losesDisk = served.faults?.events.some(({ kind }) => kind === "wipe");
   // In the others, an empty replica replays the stream.
-  return losesDisk && plan.seed % REPLAY_EVERY !== 0 ? withJoins(served) : served;
+  const joining = losesDisk && plan.seed % REPLAY_EVERY !== 0 ? withJoins(served) : served;
+  return plan.seed % ERASURES_EVERY === 5 ? withErasures(joining) : joining;
 }
 
 function withService(plan: WorldPlan): WorldPlan {

@@ -20,6 +20,7 @@ import { buildCluster, type SimulatedCluster } from "./cluster/cluster.ts";
 import { deploymentFor, type SimulatedDeployment } from "./cluster/deployment.ts";
 import { Exchanges } from "./cluster/exchanges.ts";
 import { RegulatorFailover } from "./cluster/failover.ts";
+import { SimulatedErasures } from "./cluster/erasures.ts";
 import { SimulatedManager } from "./cluster/manager.ts";
 import { databasesOf, type MasterDatabases } from "./cluster/master-databases.ts";
 import { diskCounts, retentionFor, type SimulatedRetention, snapshotsOf } from "./cluster/retention.ts";
@@ -69,6 +70,7 @@ export class World {
   readonly #batches = new BatchWatch((kind) => this.#count(kind));
   readonly #watches = new ClientWatches((server) => this.#intruders.isInnocent(server), this.counts);
   readonly #retention: SimulatedRetention | undefined;
+  readonly #erasures: SimulatedErasures | undefined;
   readonly #deployment: SimulatedDeployment | undefined;
   readonly #formerlyStored: StoredChange[] = [];
   #operationId = 0;
@@ -108,10 +110,8 @@ export class World {
       },
     });
     this.#databases = databasesOf(this, this.#random.fork("databases"));
-    this.#retention = retentionFor(plan.shape, this, (message) => {
-      for (const master of this.#cluster.manager.masters)
-        this.#transmit(MANAGER, "configuration-manager", master, "state-master", message);
-    });
+    this.#retention = retentionFor(plan.shape, this, (message) => this.#sendToMasters(message));
+    this.#erasures = plan.shape.erases ? this.#createErasures(replicas) : undefined;
     this.#deployment = deploymentFor(plan, this, this.#databases, this.#manager, (input) =>
       this.#deliver(this.#failover.primary, input),
     );
@@ -150,6 +150,24 @@ export class World {
       const random = this.#random.fork(client.name);
       return new SimulatedClient(client, `127.9.0.${index + 1}`, random, { now, nextId, later, submit });
     });
+  }
+
+  #createErasures(replicas: readonly Host[]): SimulatedErasures {
+    return new SimulatedErasures({
+      time: this.time,
+      clients: () => this.clients,
+      replicas,
+      random: this.#random.fork("erasures"),
+      versions: () => this.#witness.versionRows.values(),
+      changesOn: this.#cluster.changesOn,
+      sendToMasters: (message) => this.#sendToMasters(message),
+      count: (kind) => this.#count(kind),
+    });
+  }
+
+  #sendToMasters(message: AnyMessage): void {
+    for (const master of this.#cluster.manager.masters)
+      this.#transmit(MANAGER, "configuration-manager", master, "state-master", message);
   }
 
   /** For inspecting a run manually. */
@@ -201,6 +219,7 @@ export class World {
       stored,
       formerlyStored: this.#formerlyStored,
       ...(this.#hasSnapshots && { heldSnapshots: snapshotsOf(this.#plan.hasher, replicas) }),
+      ...(this.#erasures && { erasures: this.#erasures.observed() }),
       ...(this.#deployment && { deployment: this.#deployment.record }),
       ...(this.#plan.shape.application === "board" && { indexRows: indexRowsOf(replicas, this.#plan.faultyReplicas) }),
       faultyReplicas: this.#plan.faultyReplicas,
@@ -212,7 +231,7 @@ export class World {
   }
 
   get #hasSnapshots(): boolean {
-    return this.#retention !== undefined || this.#plan.shape.joinsFromSnapshots === true;
+    return (this.#retention ?? this.#erasures) !== undefined || this.#plan.shape.joinsFromSnapshots === true;
   }
 
   #addHost(plan: SimulatedCluster["hosts"][number]): void {
@@ -290,6 +309,7 @@ export class World {
     const arrive = (): void => {
       if (to === MANAGER) {
         this.#retention?.receive(message);
+        this.#erasures?.receive(message);
         if (from === this.#failover.primary) this.#deployment?.receive(message);
         if (from === this.#failover.primary || component !== "traffic-regulator") this.#manager.receive(message);
       } else {

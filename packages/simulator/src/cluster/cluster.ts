@@ -88,6 +88,8 @@ export interface ClusterShape {
   readonly deriveMs?: number;
   /** The age at which history is dropped. If absent, everything is kept. */
   readonly retentionMs?: number;
+  /** The manager orders erasures. */
+  readonly erases?: boolean;
   /** Empty replicas start from a snapshot, although the state is small. */
   readonly joinsFromSnapshots?: boolean;
 }

@@ -3,7 +3,7 @@
  * retry without a time limit, so an unanswered request holds the horizon back as evidence would.
  */
 import { decodePart, type Hasher, planRetention, readSnapshot, type SnapshotVersion } from "@redoubt/protocol";
-import type { AnyMessage, RetentionStatus, ServerName, Slot } from "@redoubt/shared";
+import { type AnyMessage, fileOfSnapshot, type RetentionStatus, type ServerName, type Slot } from "@redoubt/shared";
 import type { HeldSnapshot } from "../observation/observation.ts";
 import type { Host } from "../runtime/host.ts";
 import type { VirtualTime } from "../runtime/virtual-time.ts";
@@ -101,7 +101,7 @@ export function snapshotsOf(hasher: Hasher, replicas: readonly Host[]): Map<Serv
       if (!horizon) return [server, { ...held, versions }];
       const reading = readSnapshot(hasher, horizon, (part) => versions.push(...decodePart(part)));
       let next = reading.next(undefined);
-      while (!next.done) next = reading.next(shelf.read(horizon.slot, next.value));
+      while (!next.done) next = reading.next(shelf.read(fileOfSnapshot(horizon), next.value));
       return [server, { ...held, versions: next.value && versions }];
     }),
   );

@@ -7,6 +7,7 @@ import {
   type ChangeRecord,
   type Digest,
   type Epoch,
+  isErased,
   type RegulatorFact,
   type RequestId,
   type ServerName,
@@ -116,6 +117,26 @@ export interface JournalSnapshot {
   readonly texts: readonly string[];
 }
 
+/** What a replica's disk held when it confirmed an erasure, or at the end. */
+export interface ErasedDisk {
+  readonly server: ServerName;
+  /** The number of erasures that it claimed to have finished. */
+  readonly confirmed: number;
+  /** Set at the end, unless a record is corrupt, which stops an erasure. */
+  readonly isFinal: boolean;
+  readonly changes: readonly StoredChange[];
+  readonly snapshotFiles: readonly Uint8Array[];
+}
+
+export interface ObservedErasures {
+  /** The digests of the plans that the manager approved. */
+  readonly approved: ReadonlySet<Digest>;
+  readonly disks: readonly ErasedDisk[];
+}
+
+export const hasMarker = ({ reply, writes }: ChangeRecord): boolean =>
+  isErased(reply) || writes.some(({ bytes }) => isErased(bytes));
+
 /** The snapshot that a replica's journal continues from at the end. */
 export interface HeldSnapshot {
   /** 0 if it has none. */
@@ -127,7 +148,7 @@ export interface HeldSnapshot {
   /** The world flipped a bit in it, and it has not been repaired. */
   readonly isDamaged: boolean;
   /** All snapshots that the replica wrote itself. */
-  readonly built: readonly SnapshotName[];
+  readonly built: readonly (SnapshotName & { readonly erasures?: number })[];
 }
 
 export interface Observation {
@@ -153,6 +174,8 @@ export interface Observation {
   readonly snapshots: readonly JournalSnapshot[];
   /** Per replica, the entries of the batches on its disk, in disk order. */
   readonly stored: ReadonlyMap<ServerName, readonly StoredChange[]>;
+  /** In worlds with erasures. */
+  readonly erasures?: ObservedErasures;
   /** In worlds with retention. */
   readonly heldSnapshots?: ReadonlyMap<ServerName, HeldSnapshot>;
   /** The entries on disks that were lost in such a world. They may be the only copies of dropped history. */
@@ -198,7 +221,8 @@ export function verifiedChanges({ stored, formerlyStored = [], decisions }: Obse
   for (const changes of [...stored.values(), formerlyStored]) {
     for (const { digest, record } of changes) {
       const name = digest + record.ticket.body.requestId;
-      if (!records.has(name)) records.set(name, record);
+      const known = records.get(name);
+      if (!known || (hasMarker(known) && !hasMarker(record))) records.set(name, record);
     }
   }
   return longestOf(decisions)

@@ -3,6 +3,7 @@
  * survives a power cut. A few checkpoints are stored too, if the core makes any, but only those covered by synced
  * records are kept.
  */
+import { isReplacedFile } from "@redoubt/shared";
 import type { Checkpoint, JournalBase, MemoryRows, RecordNumber } from "@redoubt/protocol";
 import { canonical } from "../bank.ts";
 import type { SeededRandom } from "../random.ts";
@@ -19,11 +20,12 @@ export interface SavedCheckpoint extends Checkpoint {
 }
 
 export class Disk {
-  /** Includes those that a replica has dropped, which only checkers may look at. */
+  /** As they were appended. Includes those that a replica has dropped or rewritten, which only checkers may look at. */
   readonly records: unknown[] = [];
   readonly shelf = new SnapshotStore();
   /** A replica has dropped the records before this one. */
   #droppedBefore: RecordNumber = 0;
+  readonly #rewritten = new Map<RecordNumber, unknown>();
   /** How many disks there were before this one. */
   generation = 0;
   readonly #damaged = new Set<RecordNumber>();
@@ -84,6 +86,7 @@ export class Disk {
     this.generation += 1;
     this.records.length = 0;
     this.#damaged.clear();
+    this.#rewritten.clear();
     this.#checkpoints = [];
     this.#pending = undefined;
     this.#mayCutBefore = 0;
@@ -121,7 +124,7 @@ export class Disk {
 
   dropHistory({ from, horizon }: JournalBase): void {
     this.#droppedBefore = from;
-    this.shelf.dropBefore(horizon.slot);
+    this.shelf.remove((file) => isReplacedFile(file, horizon));
   }
 
   /** The journal has been truncated, so it cannot be replayed without a checkpoint. */
@@ -131,7 +134,21 @@ export class Disk {
 
   /** Undefined: damaged, dropped, or beyond the end. */
   read(number: RecordNumber): unknown {
-    return this.#damaged.has(number) || number < this.#droppedBefore ? undefined : this.records[number];
+    return this.#damaged.has(number) || number < this.#droppedBefore ? undefined : this.current(number);
+  }
+
+  /** What the record holds, or held before it was damaged. */
+  current(number: RecordNumber): unknown {
+    return this.#rewritten.get(number) ?? this.records[number];
+  }
+
+  get firstRecord(): RecordNumber {
+    return this.#droppedBefore;
+  }
+
+  /** Null is for a corrupt record, which stays so. */
+  rewrite(records: ReadonlyMap<RecordNumber, unknown>): void {
+    for (const [number, record] of records) if (record) this.#rewritten.set(number, record);
   }
 
   isDamaged(number: RecordNumber): boolean {
@@ -159,9 +176,11 @@ export class Disk {
     else if (number < this.records.length) this.#damaged.add(number);
   }
 
-  /** Rewrites a record in place; returns false if it differs from the original. */
-  repair(number: RecordNumber, record: unknown): boolean {
-    if (number >= this.records.length || canonical(record) !== canonical(this.records[number])) return false;
+  /** Rewrites a record in place; returns false if it differs from the original and is no replacement. */
+  repair(number: RecordNumber, record: unknown, isReplacement = false): boolean {
+    if (number >= this.records.length) return false;
+    if (!isReplacement && canonical(record) !== canonical(this.records[number])) return false;
+    this.#rewritten.set(number, record);
     if (this.#damaged.delete(number)) this.repairs += 1;
     return true;
   }

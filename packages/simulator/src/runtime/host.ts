@@ -14,13 +14,13 @@ import {
   MemoryRows,
   type MissingHistory,
   type SendEffect,
-  type SnapshotEffect,
   type StateReplicaDurable,
   type SweepEffect,
   SweepHost,
 } from "@redoubt/protocol";
 import type { Component, ServerName, Slot } from "@redoubt/shared";
 import { Disk, type SavedCheckpoint } from "./disk.ts";
+import { FileWork, isFileEffect } from "./file-work.ts";
 import { Gatherer } from "./gatherer.ts";
 import type { SeededRandom } from "../random.ts";
 import { compareWithReplay, drawCheckpoint, startInputs } from "./starting.ts";
@@ -65,18 +65,7 @@ const WALL_AT_START = 1_700_000_000_000;
 const WALL_ERROR_MS = 40;
 const SYNC_MS = 0.2;
 const READ_MS = 0.3;
-const BUILD_MS = 40;
 const LISTED_KEYS = 8;
-const SNAPSHOT_EFFECTS: ReadonlySet<string> = new Set<SnapshotEffect["kind"]>([
-  "buildSnapshot",
-  "writeView",
-  "dropSnapshot",
-  "readSnapshot",
-  "writeSnapshot",
-  "commitSnapshot",
-  "dropHistory",
-  "snapshotLoaded",
-]);
 /** Steps of the core per checkpoint, on average. */
 const CHECKPOINT_STEPS = 150;
 
@@ -92,6 +81,7 @@ export class Host {
   rows = new MemoryRows();
   readonly gatherer: Gatherer | undefined;
   #sweeps: SweepHost | undefined;
+  #files: FileWork | undefined;
   readonly #plan: HostPlan;
   readonly #dependencies: HostDependencies;
   readonly #random: SeededRandom;
@@ -145,6 +135,12 @@ export class Host {
     const { hasher } = this.#plan;
     const read = (number: number) => this.disk.read(number) as StateReplicaDurable | undefined;
     this.#sweeps = hasher && new SweepHost(hasher, read, (slot, range) => this.disk.shelf.read(slot, range));
+    this.#files =
+      hasher &&
+      new FileWork(this, hasher, {
+        answer: (...all) => this.#answer(...all),
+        crashesAt: (kind) => this.#burn({ kind }),
+      });
     this.#forget();
     this.#wakeAt = Number.POSITIVE_INFINITY;
     this.#clockOffset = this.#random.below(1_000_000);
@@ -293,7 +289,7 @@ export class Host {
       else if (effect.kind === "repairRecord") this.#repair(effect as RepairEffect);
       else if (effect.kind === "listKeys") this.#listKeys(effect as ListKeysEffect);
       else if (effect.kind === "sweep") this.#sweep(effect as SweepEffect);
-      else if (SNAPSHOT_EFFECTS.has(effect.kind)) this.#useSnapshot(effect as SnapshotEffect);
+      else if (isFileEffect(effect)) this.#files?.perform(effect);
       else this.#dependencies.perform(this, effect);
     }
   }
@@ -316,33 +312,8 @@ export class Host {
     });
   }
 
-  #useSnapshot(effect: SnapshotEffect): void {
-    const { disk } = this;
-    const { hasher } = this.#plan;
-    const sweeps = this.#sweeps;
-    if (effect.kind === "dropHistory") disk.dropHistory(effect.base);
-    else if (effect.kind === "dropSnapshot") disk.shelf.drop(effect.slot);
-    else if (effect.kind === "writeView" && hasher) {
-      const { plan } = effect;
-      this.#answer(
-        () => ({ kind: "viewWritten", slot: plan.slot, snapshot: disk.shelf.writeView(hasher, plan) }),
-        BUILD_MS,
-      );
-    } else if (effect.kind === "buildSnapshot" && hasher && sweeps) {
-      const { plan } = effect;
-      const build = () => disk.shelf.build(hasher, plan, (from) => sweeps.stretch(from, plan.through));
-      this.#answer(() => ({ kind: "snapshotBuilt", result: build() }), BUILD_MS);
-    } else if ("token" in effect) {
-      // A write takes effect before its answer, so that a crash can fall between the two.
-      if (effect.kind === "writeSnapshot") disk.shelf.write(effect.slot, effect.offset, effect.bytes);
-      else if (effect.kind === "commitSnapshot") disk.commitSnapshot(effect.base);
-      const bytes = () => (effect.kind === "readSnapshot" ? disk.shelf.read(effect.slot, effect) : new Uint8Array());
-      this.#answer(() => ({ kind: "snapshotDone", token: effect.token, bytes: bytes() }), 10 * READ_MS);
-    }
-  }
-
-  #repair({ number, record }: RepairEffect): void {
-    this.#answer(() => ({ kind: "recordRepaired", number, ok: this.disk.repair(number, record) }));
+  #repair({ number, record, isReplacement }: RepairEffect): void {
+    this.#answer(() => ({ kind: "recordRepaired", number, ok: this.disk.repair(number, record, isReplacement) }));
   }
 
   /** The disk's answers come in any order. */

@@ -17,12 +17,15 @@ import {
   type StateSnapshotPlan,
   type Stretch,
 } from "@redoubt/protocol";
-import type { Slot, SnapshotName } from "@redoubt/shared";
+import { fileOfSnapshot, type Slot, type SnapshotName } from "@redoubt/shared";
+
+/** `erasures`: how many it reflects. */
+export type BuiltSnapshot = SnapshotName & { readonly erasures?: number };
 
 export class SnapshotStore {
   base: JournalBase | undefined;
   /** Everything that was built here, on any of the host's disks. */
-  readonly built: SnapshotName[] = [];
+  readonly built: BuiltSnapshot[] = [];
   /** Joins from a snapshot, on any of the host's disks. */
   joins = 0;
   readonly #views = new Map<Slot, (readonly [string, Uint8Array])[]>();
@@ -51,19 +54,19 @@ export class SnapshotStore {
     this.#files.set(slot, file);
   }
 
-  build(hasher: Hasher, plan: BuildPlan, stretchFrom: (from: number) => Stretch): BuildResult {
+  build(hasher: Hasher, plan: BuildPlan, stretchFrom: (from: number) => Stretch, erasures: number): BuildResult {
     // So small a filter that names collide.
     const building = buildSnapshot(hasher, plan, { rows: new MemoryRows(), filterBytes: 32 });
     let next = building.next(undefined);
     while (!next.done) {
       const step = next.value;
       if (step.kind === "write") this.write(plan.slot, step.offset, step.bytes);
-      const bytes = step.kind === "read" ? this.read(plan.snapshot?.slot ?? 0, step) : undefined;
+      const bytes = step.kind === "read" ? this.read(fileOfSnapshot(plan.snapshot ?? { slot: 0 }), step) : undefined;
       next = building.next(step.kind === "records" ? stretchFrom(step.from) : bytes);
     }
     if (next.value.kind !== "built") return next.value;
     this.#sync(plan.slot);
-    this.built.push(next.value.snapshot);
+    this.built.push({ ...next.value.snapshot, erasures });
     return next.value;
   }
 
@@ -110,21 +113,29 @@ export class SnapshotStore {
   }
 
   commit(base: JournalBase): void {
-    this.#sync(base.horizon.slot);
-    if (this.#damaged === base.horizon.slot) this.repairs += 1;
+    this.#sync(fileOfSnapshot(base.horizon));
+    if (this.#damaged === fileOfSnapshot(base.horizon)) this.repairs += 1;
     if (base.horizon.isJoin && base.horizon.slot !== this.base?.horizon.slot) this.joins += 1;
     this.#damaged = undefined;
     this.base = base;
   }
 
-  dropBefore(slot: Slot): void {
-    for (const files of [this.#files, this.#durable]) for (const old of files.keys()) if (old < slot) files.delete(old);
+  /** The files of views lie in a folder of their own. */
+  remove(isObsolete: (file: number) => boolean): void {
+    for (const files of [this.#files, this.#durable])
+      for (const file of files.keys()) if (isObsolete(file) && !this.#supplied.has(file)) files.delete(file);
+  }
+
+  /** All but those of views. */
+  get files(): Uint8Array[] {
+    return [...this.#files].flatMap(([file, bytes]) => (this.#supplied.has(file) ? [] : [bytes]));
   }
 
   /** Flips a bit of the current snapshot, at this fraction of its length. */
   damage(place: number): void {
     if (!this.base) return;
-    const { slot, bytes } = this.base.horizon;
+    const { bytes } = this.base.horizon;
+    const slot = fileOfSnapshot(this.base.horizon);
     const offset = Math.floor(place * bytes);
     const [byte = 0] = this.read(slot, { offset, length: 1 }) ?? [];
     this.write(slot, offset, Uint8Array.of(byte ^ 1));
@@ -148,10 +159,10 @@ export class SnapshotStore {
     const { base } = this;
     if (!base) return;
     const { horizon } = base;
-    const manifest = this.read(horizon.slot, manifestRangeOf(horizon));
+    const manifest = this.read(fileOfSnapshot(horizon), manifestRangeOf(horizon));
     yield { kind: "based", base, manifest };
     const parts = withParts ? (openManifest(hasher, horizon, manifest)?.parts ?? []) : [];
     for (const [index, part] of parts.entries())
-      yield { kind: "basePart", index, bytes: this.read(horizon.slot, part) };
+      yield { kind: "basePart", index, bytes: this.read(fileOfSnapshot(horizon), part) };
   }
 }

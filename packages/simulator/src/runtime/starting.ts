@@ -33,7 +33,7 @@ export function* startInputs(
   for (let first = checkpoint?.through ?? disk.shelf.base?.from ?? 0; first < disk.records.length; ) {
     const count = Math.min(disk.records.length - first, 1 + random.below(REPLAY_BATCH_MAX));
     const numbers = Array.from({ length: count }, (_, index) => first + index);
-    const records = numbers.map((number) => (disk.isDamaged(number) ? DAMAGED : disk.records[number]));
+    const records = numbers.map((number) => (disk.isDamaged(number) ? DAMAGED : disk.current(number)));
     const damaged = numbers.find((number) => disk.isDamaged(number));
     // A checkpoint past the corruption would have been used instead of an older one, had its file been intact.
     if (damaged !== undefined) disk.dropCheckpointsBeyond(damaged);

@@ -49,6 +49,7 @@ import { slowTakeovers, takeovers } from "./outages/takeovers.ts";
 import { usurped } from "./outages/usurper.ts";
 import { wipedMasters } from "./outages/wiped-masters.ts";
 import { refused } from "./refusals.ts";
+import { ERASURE_WORLDS } from "./retention/erasures.ts";
 import {
   corruptSnapshots,
   crashesDuringDrops,
@@ -77,6 +78,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   "double-effects": doubled,
   "duplicate-entries": duplicateEntries,
   elections,
+  ...ERASURE_WORLDS,
   "every-tenth-batch": everyTenthBatch,
   "failing-entries": failingEntries,
   ...FAILURE_WORLDS,

@@ -99,6 +99,7 @@ export class Erasures {
     if (this.decided === 0) return;
     if (this.done > 0) journal(replica, step, { kind: "erased", number: 0 }, "synced");
     this.noteDone(0);
+    this.#retryAt = Math.min(this.#retryAt, step.now + RETRY_MS.first);
     this.#sealed = undefined;
     this.#rewritten = undefined;
     this.#planning = undefined;

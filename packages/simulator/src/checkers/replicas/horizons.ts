@@ -3,7 +3,7 @@
  * every epoch that it covers. Every correct replica's snapshot holds exactly the newest versions as of its slot.
  */
 import { eachCluster } from "@redoubt/protocol";
-import { type Epoch, type Horizon, OBJECT_CLUSTERS, type Slot } from "@redoubt/shared";
+import { type Epoch, type Horizon, isErased, OBJECT_CLUSTERS, type Slot, type VersionWrite } from "@redoubt/shared";
 import {
   type Checker,
   type HeldSnapshot,
@@ -23,8 +23,8 @@ export const checkHorizons: Checker = (observation) => {
     if (!correct.some(([, held]) => held.built.some((each) => each.digest === digest)))
       violations.push({ invariant: "I3", detail: `no correct replica wrote the snapshot decided for slot ${slot}` });
   }
-  for (const { slot, digest } of built) {
-    if (built.some((other) => other.slot === slot && other.digest !== digest))
+  for (const { slot, digest, erasures } of built) {
+    if (built.some((other) => other.slot === slot && other.erasures === erasures && other.digest !== digest))
       violations.push({ invariant: "I5", detail: `replicas wrote different snapshots as of slot ${slot}` });
   }
   for (const [replica, held] of correct) {
@@ -63,15 +63,18 @@ function flawOf(
   if (!horizons.some((horizon) => horizon.slot === slot))
     return { invariant: "I1", detail: `it dropped history up to slot ${slot}, which is no horizon` };
   if (!versions) return { invariant: "I1", detail: `its snapshot of slot ${slot} does not match the decided digest` };
-  const held = versions.map(({ object, number, bytes }) => `${object}#${number} ${bytes}`).sort();
-  if (held.join() === stateAt(observation, slot).join()) return undefined;
+  // `erasures.ts` checks that these were to be erased.
+  const erased = new Set(versions.flatMap(({ object, bytes }) => (isErased(bytes) ? [object] : [])));
+  const describe = ({ object, number, bytes }: VersionWrite): string =>
+    `${object}#${number} ${erased.has(object) ? "" : bytes}`;
+  const held = versions.map(describe).sort();
+  if (held.join() === stateAt(observation, slot).map(describe).sort().join()) return undefined;
   return { invariant: "I5", detail: `its snapshot is not the state as of slot ${slot}` };
 }
 
-function stateAt(observation: Observation, through: Slot): string[] {
-  const newest = new Map<string, string>();
+function stateAt(observation: Observation, through: Slot): VersionWrite[] {
+  const newest = new Map<string, VersionWrite>();
   for (const { slot, record } of verifiedChanges(observation))
-    for (const { object, number, bytes } of slot <= through ? (record?.writes ?? []) : [])
-      newest.set(object, `${object}#${number} ${bytes}`);
-  return [...newest.values()].sort();
+    for (const write of slot <= through ? (record?.writes ?? []) : []) newest.set(write.object, write);
+  return [...newest.values()];
 }

@@ -34,9 +34,12 @@ export function withRetention(plan: WorldPlan): WorldPlan {
   };
 }
 
-function calm(plan: WorldPlan, events: readonly FaultEvent[], liars: readonly ServerName[] = []): WorldPlan {
+const calm: typeof withOnly = (...all) => withRetention(withOnly(...all));
+
+/** Steady clients, and no faults but these. */
+export function withOnly(plan: WorldPlan, events: readonly FaultEvent[], liars: readonly ServerName[] = []): WorldPlan {
   const faultsTolerated = liars.length > 0 ? 2 : 1;
-  return withRetention({
+  return {
     ...plan,
     shape: { ...plan.shape, faultsTolerated, replicas: 2 * faultsTolerated + 1, regulators: 1, scrubPeriodMs: 1_000 },
     clients: steadyClients(3).map((client) => ({ ...client, name: client.name.replace("steady", "honest") })),
@@ -45,7 +48,7 @@ function calm(plan: WorldPlan, events: readonly FaultEvent[], liars: readonly Se
     changing: false,
     faultyReplicas: new Set(liars),
     accomplices: new Set(),
-  });
+  };
 }
 
 const randomOf = ({ seed }: WorldPlan): SeededRandom => seededRandom(seed).fork("horizons");
