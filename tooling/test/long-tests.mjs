@@ -60,6 +60,7 @@ export const SLOW_UNIT_TESTS = [
   "packages/simulator/src/worlds/outages/minority-down.test.ts",
   "packages/simulator/src/worlds/outages/one-down.test.ts",
   "packages/simulator/src/worlds/outages/replica-outages.test.ts",
+  "packages/simulator/src/worlds/retention/erasures.test.ts",
   "packages/simulator/src/worlds/rival-creations.test.ts",
   "packages/simulator/src/worlds/worlds.test.ts",
   "tooling/docs/reference/pages.test.ts",

@@ -105,3 +105,15 @@ describe("a replica's ConfidentialTexts", () => {
     expect([finds(texts, "Invented name 0"), finds(texts, "Invented name 39999")]).toEqual([false, true]);
   });
 });
+
+it("removes the values of aborted changes from the store once an erasure is finished, also after a restart", () => {
+  const rows = new MemoryRows();
+  const texts = inStore(rows);
+  texts.stored(change({ id: "aborted", writes: { "account/1": holder("Amara Okafor") } }));
+  texts.decided([{ kind: "erased", number: 1, plan: new Uint8Array() }]);
+  texts.stored(change({ id: "pending", writes: { "account/2": holder("Bela Varga") } }));
+  const restarted = inStore(rows);
+  restarted.restore(texts.save());
+  restarted.erased(1);
+  expect([...rows.rows.keys()].filter((key) => key.startsWith("lp"))).toEqual(["lppending/1"]);
+});

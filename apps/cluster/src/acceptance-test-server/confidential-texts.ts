@@ -33,6 +33,8 @@ export class ConfidentialTexts {
   readonly #rows: RowStore;
   /** Named by the first request id and attempt, as in decisions. Batches that touch no confidential value are omitted. */
   readonly #unverified = new Set<string>();
+  /** For those among them that precede the decision of an erasure: its number. */
+  #beforeErasure = new Map<string, number>();
   /** How many updates are pending, by a hash of the object's name. A collision only keeps a needless update. */
   readonly #changing = new Uint32Array(COUNTERS);
 
@@ -97,6 +99,7 @@ export class ConfidentialTexts {
   /** Returns the change's updates. */
   #forget(name: string): readonly Update[] {
     if (!this.#unverified.delete(name)) return [];
+    this.#beforeErasure.delete(name);
     const updates = this.#updatesOf(name);
     for (const [object] of updates) (this.#changing[counterOf(object)] as number)--;
     this.#rows.delete(`lp${name}`);
@@ -107,21 +110,33 @@ export class ConfidentialTexts {
   decided(decisions: readonly Decision[]): void {
     if (this.#unverified.size === 0) return;
     for (const decision of decisions) {
+      if (decision.kind === "erased")
+        for (const name of this.#unverified)
+          this.#beforeErasure.set(name, this.#beforeErasure.get(name) ?? decision.number);
       if (decision.kind !== "verified") continue;
       const name = `${decision.change.requestId}/${decision.change.attempt}`;
       for (const [object, texts] of this.#forget(name)) this.#index.take(object, texts ?? undefined);
     }
   }
 
+  /** Call when the replica has finished an erasure. It waits until earlier changes are decided, so the rest were aborted. */
+  erased(number: number): void {
+    for (const [name, erasure] of this.#beforeErasure) if (erasure <= number) this.#forget(name);
+  }
+
   /** The input of {@link restore}, which also needs the rows as they are now. */
   save(): Uint8Array[] {
     assert(this.#index instanceof StoredIndex, "an index without a store is not saved");
-    return [this.#index.save(), utf8(JSON.stringify([...this.#unverified]))];
+    return [
+      this.#index.save(),
+      ...[this.#unverified, this.#beforeErasure].map((each) => utf8(JSON.stringify([...each]))),
+    ];
   }
 
-  restore([index, unverified]: readonly Uint8Array[]): void {
+  restore([index, unverified, beforeErasure]: readonly Uint8Array[]): void {
     assert(this.#index instanceof StoredIndex && !!index && !!unverified, "not the checkpoint of a stored index");
     this.#index.restore(index);
+    if (beforeErasure) this.#beforeErasure = new Map(JSON.parse(fromUtf8(beforeErasure)) as [string, number][]);
     for (const name of JSON.parse(fromUtf8(unverified)) as string[]) this.#count(name, this.#updatesOf(name));
   }
 }

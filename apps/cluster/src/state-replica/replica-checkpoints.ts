@@ -13,6 +13,7 @@ const CHECKPOINT_RECORDS = 4_000;
 function noteStored(confidential: ConfidentialTexts, record: StateReplicaDurable): void {
   if (record.kind === "accepted" || record.kind === "fetched") confidential.stored(record.batch);
   else if (record.kind === "applied") confidential.decided(record.slot.decisions);
+  else if (record.kind === "erased") confidential.erased(record.number);
 }
 
 /** @param indexDigest identifies the confidential fields */

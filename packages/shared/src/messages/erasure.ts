@@ -59,6 +59,8 @@ export type ErasureMessage = {
   /** Another query starts a new plan. */
   readonly query: string;
   readonly order: ErasureOrder;
+  /** Nothing will be approved, so the plan need not stay valid. */
+  readonly isPreview?: boolean;
   /** The digest of the plan that is to be carried out. Without it, nothing is erased. */
   readonly approved?: Digest;
 };

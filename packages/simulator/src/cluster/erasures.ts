@@ -85,7 +85,7 @@ export class SimulatedErasures {
       clients().every(({ history }) => history.every((each) => each.completedAt !== undefined || each.invokedAt > at));
     if (plan && isAnswered(plan.at)) {
       this.#approved.add(plan.digest);
-      order.message = { ...order.message, approved: plan.digest };
+      order.message = { ...order.message, isPreview: false, approved: plan.digest };
     }
     sendToMasters(order.message);
   }
@@ -101,9 +101,10 @@ export class SimulatedErasures {
       const [object, number] = random.pick([...newest]);
       return { object, through: random.chance(0.06) ? number + 1_000 : number - 1 };
     });
+    // Until it is approved it holds nothing up, so that the horizon voids some plans.
     const id = `erasure-${++this.#orders}`;
     return {
-      message: { kind: "erasure", query: id, order: { id, objects, principals: [] } },
+      message: { kind: "erasure", isPreview: true, query: id, order: { id, objects, principals: [] } },
       isPreview: random.chance(0.2),
     };
   }

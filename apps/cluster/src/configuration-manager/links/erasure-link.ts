@@ -48,7 +48,11 @@ export class ErasureLink {
   /** What {@link erase} would erase. */
   preview(order: ErasureOrder, signal?: AbortSignal): Promise<ErasurePreview> {
     return this.#inTurn(async () => {
-      const { plan } = await this.#ask({ query: randomUUID(), order }, ({ plan }) => plan !== undefined, signal);
+      const { plan } = await this.#ask(
+        { query: randomUUID(), order, isPreview: true },
+        ({ plan }) => plan !== undefined,
+        signal,
+      );
       const { digest: _, ...preview } = plan as NonNullable<typeof plan>;
       return preview;
     });
@@ -65,7 +69,13 @@ export class ErasureLink {
         const status = await this.#ask({ query, order, ...(approved && { approved }) }, hasNews, signal);
         if (isDone(status) || !status.plan) return status.last as DecidedErasure;
         const { digest, ...plan } = status.plan;
-        await approve?.(plan);
+        // The plan would lapse during a slow approval.
+        const repeating = setInterval(() => this.#parts.sendToMasters({ kind: "erasure", query, order }), REPEAT_MS);
+        try {
+          await approve?.(plan);
+        } finally {
+          clearInterval(repeating);
+        }
         approved = digest;
       }
     });

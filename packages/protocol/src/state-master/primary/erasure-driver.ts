@@ -46,7 +46,7 @@ export class ErasureDriver {
 
   /** A move of the horizon would void the plan. One that is only looked at holds nothing up. */
   get holdsHorizon(): boolean {
-    return this.isWaiting && (!this.#planning?.agreed || this.#command?.message.approved !== undefined);
+    return this.isWaiting && (!this.#planning?.agreed || !this.#command?.message.isPreview);
   }
 
   clear(): void {
@@ -66,9 +66,9 @@ export class ErasureDriver {
     if (!this.#command) return;
     const { state } = this.#context;
     const { from, message } = this.#command;
-    const { query, order, approved } = message;
+    const { query, order, approved, isPreview } = message;
     const last = state.erasures?.last ?? null;
-    const isDone = approved !== undefined && last?.id === order.id && last.isComplete;
+    const isDone = !isPreview && last?.id === order.id && last.isComplete;
     const isPlanned = this.#planning?.query === query && isCurrentPlan(state, this.#planning.terms);
     const refusal = isDone || isPlanned ? undefined : findOrderFlaw(state, order);
     if (isDone || refusal) this.clear();

@@ -24,7 +24,8 @@ export class CopyFinder {
 
   /** Only copies of these objects' types are looked for. */
   constructor(objects: Iterable<string>) {
-    this.#types = new Set([...objects].map(typeOf));
+    // The outbox's index holds only the states of deliveries.
+    this.#types = new Set([...objects].map(typeOf).filter((type) => type !== "$outbox"));
   }
 
   /** Whether this version of a built-in object holds values of an object that `isSought`. */

@@ -5,6 +5,7 @@ import { servingBoard } from "../../board/plan.ts";
 import { type FaultEvent, SAFETY_PHASE_MS, type Stage } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
 import type { WorldPlan } from "../../world-plan.ts";
+import { everyTenthBatch } from "../batches/attacked-batches.ts";
 import { withJoins } from "../membership/joins.ts";
 import { withOnly, withRetention } from "./horizons.ts";
 
@@ -89,6 +90,7 @@ function withForgers(plan: WorldPlan): WorldPlan {
 
 export const ERASURE_WORLDS = {
   erasures: (plan: WorldPlan) => withErasures(plan),
+  "erasures-aborts": (plan: WorldPlan) => withErasures(everyTenthBatch(plan)),
   "erasures-board": (plan: WorldPlan) => withErasures(servingBoard(sometimesRetained(withOnly(plan, [])))),
   "erasures-corruption": withCorruption,
   "erasures-crashes": withCrashes,

@@ -1,7 +1,7 @@
 /** The verified changes of the application's objects, for copies outside the cluster. Opening a feed is audited, not each page. */
 import { randomUUID } from "node:crypto";
 import { type ContractJson, isReserved, maskedFieldsOf, maskerOf } from "@redoubt/application/internal";
-import { parseStored, trimOldest } from "@redoubt/shared";
+import { isErased, parseStored, trimOldest } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { compareCursors } from "./cursor.ts";
 import type { History, HistoryChange, HistoryWrite } from "./stream-types.ts";
@@ -75,7 +75,10 @@ export class ChangeFeed {
     let characters = 0;
     for await (const { changes, cursor } of history.read({ job: JOB, from, to, objects, withoutReads: true })) {
       for (const change of changes) {
-        if (change.writes.length > 0) page.changes.push(feedChangeOf(change, timeline.publish(change.cursor), hidden));
+        // A later version of the object always follows an erased one.
+        const writes = change.writes.filter(({ after }) => !isErased(after));
+        if (writes.length > 0)
+          page.changes.push(feedChangeOf({ ...change, writes }, timeline.publish(change.cursor), hidden));
         for (const { after } of change.writes) characters += 200 + after.length;
       }
       page.cursor = cursor;

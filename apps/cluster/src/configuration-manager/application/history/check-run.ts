@@ -60,12 +60,8 @@ export class CheckRun {
       }).then((judgements) => {
         if (signal.aborted) return;
         for (const [index, change] of changes.entries()) {
-          const detail = overlaps?.get(change);
-          this.#count(
-            change,
-            detail ? { kind: "fail", check: "invariant", detail } : (judgements[index] as Judgement),
-            removed,
-          );
+          const [own, ofRanges] = [judgements[index] as Judgement, overlaps?.get(change)];
+          this.#count(change, ofRanges && (ofRanges.kind === "fail" || own.kind === "pass") ? ofRanges : own, removed);
         }
         this.progress = last === first ? 1 : (parseCursor(cursor).slot - first) / (last - first);
       });

@@ -1,4 +1,5 @@
 /** Applies a version's `noOverlap` entries to the changes of versions that lacked them, and so kept no index of the ranges. */
+import { isErased } from "@redoubt/shared";
 import {
   type ContractJson,
   enforces,
@@ -8,6 +9,7 @@ import {
 } from "@redoubt/application/internal";
 import { AdministrationError } from "../../api/actor.ts";
 import type { Upgrader } from "../versions/current-values.ts";
+import type { Judgement } from "./judge.ts";
 import type { HistoryChange, HistoryCursor, HistoryWrite, ValuePages } from "./stream-types.ts";
 
 /** Characters of the ranges that a history check keeps in memory, about 100 for each. @limit Administration */
@@ -28,6 +30,8 @@ type Write = Omit<HistoryWrite, "number">;
 export class PastRanges {
   readonly #upgrader: PastRangesParts["upgrader"];
   readonly #followed: { readonly type: ObjectContract; readonly histories: readonly RangeHistory[] }[];
+  /** Objects whose range at this point of the history is erased. */
+  readonly #erased = new Set<string>();
 
   constructor({ contract, served, upgrader }: PastRangesParts) {
     this.#upgrader = upgrader;
@@ -53,12 +57,19 @@ export class PastRanges {
     return this.#followed.some(({ type }) => written.some(({ object }) => object.startsWith(`${type.type}/`)));
   }
 
-  /** The changes that created an overlap, each with its report. */
-  async take(changes: readonly HistoryChange[]): Promise<Map<HistoryChange, string>> {
-    const reports = new Map<HistoryChange, string>();
+  /** The changes that created an overlap, or may have done so with an erased range. */
+  async take(changes: readonly HistoryChange[]): Promise<Map<HistoryChange, Judgement>> {
+    const reports = new Map<HistoryChange, Judgement>();
     for (const change of changes.filter(({ writes }) => this.follows(writes))) {
       const [report] = await this.#take(change.writes);
-      if (report !== undefined) reports.set(change, report);
+      const [erased] = this.#erased;
+      if (report !== undefined) reports.set(change, { kind: "fail", check: "invariant", detail: report });
+      else if (erased)
+        reports.set(change, {
+          kind: "unjudged",
+          check: "erased",
+          detail: `the test needs the range of ${erased}, which was erased`,
+        });
     }
     return reports;
   }
@@ -67,10 +78,11 @@ export class PastRanges {
     const reports: string[] = [];
     for (const { type, histories } of this.#followed) {
       const writes = all.filter(({ object }) => object.startsWith(`${type.type}/`));
+      for (const { object, after } of writes) isErased(after) ? this.#erased.add(object) : this.#erased.delete(object);
       const valuesOf = (side: "before" | "after") =>
         this.#upgrader.currentValues(
           type,
-          writes.map((write) => [write.object, write[side] ?? "null"]),
+          writes.map((write) => [write.object, isErased(write[side]) ? "null" : (write[side] ?? "null")]),
         );
       const [before, after] = [await valuesOf("before"), await valuesOf("after")];
       const changes = writes.map(({ object }) => ({

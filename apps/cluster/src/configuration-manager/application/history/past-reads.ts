@@ -11,6 +11,7 @@ import {
 } from "@redoubt/application/internal";
 import { tryOr } from "../../../adapters/try-or.ts";
 import { AdministrationError } from "../../api/actor.ts";
+import { describeErased, findErased } from "./erased-values.ts";
 import type { Judge, Judgement } from "./judge.ts";
 import type { History, HistoryChange, HistoryValue } from "./stream-types.ts";
 
@@ -27,6 +28,8 @@ export interface PastParts {
 }
 
 const unjudged = (check: string, detail: string): Judgement => ({ kind: "unjudged", check, detail });
+
+const needs = (erased: string): Judgement => unjudged("erased", `the test needs ${erased}`);
 
 /** Most changes have read what the test needs, so each is first judged as it is. */
 export class PastReadsJudge implements Judge {
@@ -46,13 +49,15 @@ export class PastReadsJudge implements Judge {
   }
 
   async judge(changes: readonly HistoryChange[]): Promise<Judgement[]> {
-    const judgements = await this.#judge.judge(changes);
+    const erased = changes.map(findErased);
+    const judged = (await this.#judge.judge(changes.filter((_, at) => !erased[at]))).values();
+    const judgements = erased.map((what) => (what ? needs(what) : (judged.next().value as Judgement)));
     const open = changes.entries();
     // An unreachable server would cost each further change a timeout.
     let failure: Judgement | undefined;
     const work = async (): Promise<void> => {
       for (const [at, change] of open) {
-        if (this.#isClosed || !this.#needsReads(change, judgements[at] as Judgement)) continue;
+        if (this.#isClosed || erased[at] || !this.#needsReads(change, judgements[at] as Judgement)) continue;
         try {
           judgements[at] = failure ?? (await this.#judgeAgain(change));
         } catch (error) {
@@ -109,6 +114,8 @@ export class PastReadsJudge implements Judge {
       }
       const names = missing.map((object) => pastName(object) as string);
       const found = await this.#parts.history.valuesAt(names, change.position);
+      const [erased] = names.flatMap((name) => describeErased(name, found.get(name)?.bytes) ?? []);
+      if (erased) return needs(erased);
       for (const name of names) past.set(name, found.get(name) ?? ABSENT);
     }
   }

@@ -17,6 +17,7 @@ import type { HistoryHold } from "../../cluster/retention/types.ts";
 import { ChangeValues, type PlacedRecord } from "./change-values.ts";
 import { comparePlaces, cursorAfterSlot, cursorOf, type Place, parseCursor } from "./cursor.ts";
 import { DecidedOrder, droppedHistory, type Listing } from "./decided-order.ts";
+import { describeErased } from "./erased-values.ts";
 import { awaitPendingChanges, COMPLETE_WAIT_MS } from "./pending-changes.ts";
 import type {
   History,
@@ -188,6 +189,9 @@ export class HistoryReader implements History {
       const values = await this.#records.newest(listed);
       const others = listed.names.filter((_, at) => values[at] === undefined);
       const found = others.length === 0 ? undefined : await this.valuesAt(others, cursor);
+      const [erased] = others.flatMap((object) => describeErased(object, found?.get(object)?.bytes) ?? []);
+      if (erased)
+        throw new AdministrationError("refused", `The state of that time includes ${erased}. Start from a later time.`);
       return listed.names.map((object, at) => [object, values[at] ?? found?.get(object)?.bytes ?? null]);
     };
     const list = (last: string): Promise<Listing> => this.#order.list(prefix, last, place);

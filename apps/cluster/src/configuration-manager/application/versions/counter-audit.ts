@@ -1,4 +1,5 @@
 /** Compares the counters of a `counts()` invariant with the stored rows, as one version reads them. */
+import { isErased } from "@redoubt/shared";
 import { type ContractJson, countingObjects, type ObjectContract } from "@redoubt/application/internal";
 import { DUPLICATES_LISTED_MAX } from "@redoubt/protocol";
 import type { Counter, Upgrader } from "./current-values.ts";
@@ -87,6 +88,7 @@ export class CounterAudit {
     for await (const { changes } of history.read(range)) {
       const [before, after] = [new Map<string, string | null>(), new Map<string, string | null>()];
       for (const write of changes.flatMap(({ writes }) => writes)) {
+        if (isErased(write.before)) throw new Error(`${write.object} was erased during the check; try again`);
         if (!before.has(write.object)) before.set(write.object, write.before);
         after.set(write.object, write.after);
       }

@@ -4,6 +4,7 @@ import { computeRequestId, digestInput, digestText, keyedRequestId } from "@redo
 import { canonicalJson, isAbsent, isoTime, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import { createHasher } from "../../../../runtime/hasher.ts";
 import { scheduledKey } from "../../../effects/deliver.ts";
+import { describeErased, findErased, repairNeeds } from "../../history/erased-values.ts";
 import type { HistoryChange, HistoryCursor } from "../../history/stream-types.ts";
 import type { AffectedEffect } from "../types.ts";
 import type { Bytes, Write } from "./repaired-state.ts";
@@ -168,6 +169,8 @@ export class EffectLedger {
       const [type, id = ""] = object.split("/");
       const effect = this.#effects.get(id);
       if (!effect?.emitted || (type !== OUTBOX_TYPE && type !== RESULT_TYPE)) continue;
+      const erased = describeErased(object, after);
+      if (erased) throw repairNeeds(erased);
       effect.isAttempted ||=
         type === RESULT_TYPE || (!isAbsent(after) && (JSON.parse(after) as OutboxEntry).attempts > 0);
       if (type === RESULT_TYPE) continue;
@@ -185,6 +188,9 @@ export class EffectLedger {
     if (principal !== SCHEDULER_PRINCIPAL) return undefined;
     for (const effect of this.#effects.values()) {
       const { emitted, wanted } = effect;
+      // Without its input, nobody can tell whether this effect has scheduled it.
+      if (change.erasedAt !== undefined && emitted && (differs(effect) || isWantedAfter(effect, now)))
+        throw repairNeeds(findErased(change) as string);
       if (emitted?.payload !== `{"payload":${input}}` || !(differs(effect) || isWantedAfter(effect, now))) continue;
       const key = scheduledKey(entryOf(emitted));
       const plainId = computeRequestId(hasher, principal, key, operation, digestInput(hasher, input));

@@ -23,6 +23,7 @@ import {
   failureIn,
 } from "@redoubt/shared";
 import { AdministrationError } from "../../../api/actor.ts";
+import { findErased, repairNeeds } from "../../history/erased-values.ts";
 import type { ChangeFacts, HistoryChange, HistoryCursor, HistoryPage } from "../../history/stream-types.ts";
 import type { AffectedRequest } from "../types.ts";
 import { type DeriveKey, EffectLedger, payloadsOf, type TrackedEffect } from "./effect-ledger.ts";
@@ -191,6 +192,10 @@ export class Planner {
     if (change.applicationVersion !== this.#serving) await this.#enterVersion(change);
     const effect = this.effects.revert(change, this.#deriveKey);
     const isTouched = ({ object }: { readonly object: string }): boolean => this.state.overlay.has(object);
+    const isChosen = [this.#removed, this.#redone, this.#kept].some((requests) => requests.has(change.requestId));
+    const isAffected = (): boolean => change.reads.some(isTouched) || change.writes.some(isTouched);
+    const erased = effect || isChosen || isAffected() ? findErased(change) : undefined;
+    if (erased) throw repairNeeds(erased);
     if (effect || this.#removed.has(change.requestId)) {
       const selected = change.principal === SCHEDULER_PRINCIPAL ? REMOVED_FOR_GOOD : "selected";
       const description = effect ? "scheduled by a request that no longer emits this effect for that time" : selected;
@@ -202,7 +207,7 @@ export class Planner {
     }
     const settleCredentials = this.#keepCredentials(change);
     if (this.#redone.has(change.requestId) || this.#kept.has(change.requestId)) await this.#reexecute(change);
-    else if (!change.reads.some(isTouched) && !change.writes.some(isTouched)) this.state.pass(change);
+    else if (!isAffected()) this.state.pass(change);
     else if (!(await this.#stands(change))) await this.#reexecute(change);
     settleCredentials?.();
   }
@@ -221,12 +226,19 @@ export class Planner {
    * Otherwise removing a thief's change would undo the owner's reset, and the stolen password would work again.
    * Call the result afterwards: if the request no longer sets its password, the repaired credentials apply after all.
    */
-  #keepCredentials({ operation, reads, writes }: HistoryChange): (() => void) | undefined {
+  #keepCredentials(change: HistoryChange): (() => void) | undefined {
+    const { operation, reads, writes } = change;
     // It stores the same password under another hash, at any login.
     if (operation === REHASH_OPERATION) return undefined;
     const { state } = this;
     const written = writes.find(({ object }) => object.startsWith(`${CREDENTIAL}/`));
-    if (!written || isAbsent(written.before) || passwordIn(written.before) === passwordIn(written.after))
+    // An erased change that is affected has stopped the plan already.
+    if (
+      !written ||
+      findErased(change) ||
+      isAbsent(written.before) ||
+      passwordIn(written.before) === passwordIn(written.after)
+    )
       return undefined;
     const difference = state.overlay.get(written.object);
     if (difference && isAbsent(difference.repaired)) return undefined;
@@ -310,6 +322,8 @@ export class Planner {
 
   async #takeInternal(change: HistoryChange): Promise<void> {
     if (change.operation === REPAIR_OPERATION) {
+      const erased = findErased(change);
+      if (erased) throw repairNeeds(erased);
       const { repair } = JSON.parse(change.input) as RepairInput;
       if (!this.#start.earlier.includes(repair))
         throw new AdministrationError(

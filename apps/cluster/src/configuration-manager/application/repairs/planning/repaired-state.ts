@@ -3,6 +3,7 @@
  * of the objects that differ. The overlay includes index objects, so that queries can run on the repaired state.
  */
 import { isAbsent } from "@redoubt/shared";
+import { describeErased, repairNeeds } from "../../history/erased-values.ts";
 import type { HistoryChange, HistoryCursor } from "../../history/stream-types.ts";
 
 /** Stored bytes; null: the object never existed. */
@@ -133,7 +134,10 @@ export class RepairedState {
 
   #valueOf(side: Side, object: string): Bytes | undefined {
     const difference = this.overlay.get(object);
-    return difference ? difference[side] : this.#cache.get(object);
+    const bytes = difference ? difference[side] : this.#cache.get(object);
+    const erased = describeErased(object, bytes);
+    if (erased) throw repairNeeds(erased);
+    return bytes;
   }
 
   #keep(object: string, bytes: Bytes): void {
