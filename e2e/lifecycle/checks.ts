@@ -2,6 +2,7 @@
 import { expect } from "vitest";
 import { send } from "../harness/http.ts";
 import { until } from "../harness/wait.ts";
+import { checkErased } from "./erasures.ts";
 import {
   ACCOUNTS,
   balancesOf,
@@ -76,6 +77,7 @@ export async function checkAll(service: Service): Promise<void> {
   await checkCredentials(service);
   await checkReminders(service);
   await checkAccounts(service);
+  await checkErased(service);
   const isCopied = async (): Promise<boolean> => {
     await copy.follow(model);
     expect(copy.balances).toEqual(balancesOf(model));

@@ -53,6 +53,8 @@ export interface Model {
   active: Release;
   /** A session is named after the password with which it began. */
   credentials: Credential[];
+  /** The names that users had and have. */
+  erased: { name: string; kept: string }[];
 }
 
 export const emptyModel = (): Model => ({
@@ -64,6 +66,7 @@ export const emptyModel = (): Model => ({
   releases: [],
   active: { version: 1, factors: [], order: "-balance" },
   credentials: [],
+  erased: [],
 });
 
 export const newestFactors = ({ releases }: Model): number[] => releases.at(-1)?.factors ?? [];

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { removeData } from "../../tooling/setup/scratch.mjs";
 import { until } from "../harness/wait.ts";
+import { erase } from "./erasures.ts";
 import { ACCOUNTS, branchOf, FIRST_PASSWORD } from "./model.ts";
 import { buildIndex, deploy, folderOf, rollBack, upgrade } from "./releases.ts";
 import { redo, repair, repairAcrossHorizon, repairSince, undo } from "./repairs.ts";
@@ -12,7 +13,7 @@ import { BANK_SECRET, LIMIT_MS, type Service } from "./service.ts";
 const WINDOW_MS = 10_000;
 const SLOW_POLL_MS = 1_000;
 
-/** Leaves something to roll back to, to repair, to redo and to restore. */
+/** Leaves something to roll back to, to repair, to redo and to restore, and an erasure that precedes all of it. */
 export async function begin(service: Service): Promise<void> {
   const { cluster, model } = service;
   const { applications, effects } = cluster.api;
@@ -27,6 +28,7 @@ export async function begin(service: Service): Promise<void> {
   for (const id of ACCOUNTS) await service.send("open", { id, branch: branchOf(id) });
   await service.copy.begin(model);
   await traffic(service);
+  await erase(service);
   await service.trickle();
   await deploy(service);
   await backUp(service);
@@ -155,6 +157,7 @@ export const STEPS: Readonly<Record<string, (service: Service) => Promise<unknow
   "repair-since": repairSince,
   redo,
   undo,
+  erase,
   retention: dropHistory,
   backup: backUp,
   restore,

@@ -85,6 +85,10 @@ export default defineAcceptance<typeof contract>({
   },
   login: { reply, refusals: { denied: unknown } },
   password: { reply, accept: resultsIn(() => ({})) },
+  rename: {
+    change: ({ input, data }) => ({ [`user/${data.user?.id}`]: { id: data.user?.id ?? "", name: input.name } }),
+    reply: ({ data }) => ({ id: data.user?.id ?? "" }),
+  },
   session: { reply },
   ...logout,
 });

@@ -156,6 +156,13 @@ export default defineContract({
       access: [me],
       account: { action: "update", password: "password", token: "token" },
     },
+    rename: {
+      title: "Change the name",
+      allow: ["user"],
+      input: z.object({ name: id }),
+      output: z.object({ id }),
+      access: [{ ...me, mode: "write", as: "user" }],
+    },
     session,
     ...logout,
   },

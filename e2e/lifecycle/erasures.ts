@@ -1,0 +1,62 @@
+/** The step that erases a person, and the check that no later step brings the person back. */
+import { readdirSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { expect } from "vitest";
+import { realDisk } from "../../apps/cluster/src/adapters/journal/disk.ts";
+import { listSegments, loadSegmentFile } from "../../apps/cluster/src/adapters/journal/segments/segment-load.ts";
+import { until } from "../harness/wait.ts";
+import { FIRST_PASSWORD } from "./model.ts";
+import { LIMIT_MS, POLL_MS, type Service } from "./service.ts";
+
+/** A user takes another name, and the old one is erased. The requests in between can still be repaired. */
+export async function erase(service: Service): Promise<string> {
+  const { erasures } = service.cluster.api;
+  const name = `${service.newName()}-erased`;
+  const credentials = { name, password: FIRST_PASSWORD };
+  await service.send("register", credentials, { bearer: "" });
+  const bearer = (await service.send("login", credentials, { bearer: "" })).body.token;
+  await service.transfer(await service.deposit());
+  const input = { name: `${service.newName()}-kept` };
+  const { body, key } = await service.send("rename", input, { bearer });
+  expect(await replicasWith(service, name), "before the erasure").not.toEqual([]);
+  const { id } = await erasures.run.mutate({ selection: { objects: [`user/${body.id}`] }, reason: "lifecycle test" });
+  const receipt = await until(
+    "the receipt",
+    LIMIT_MS,
+    async () => (await erasures.show.query({ id })).receipt,
+    POLL_MS,
+  );
+  await service.send("rename", input, { bearer, key, status: 410 });
+  service.model.erased.push({ name, kept: input.name });
+  return `${receipt.versions} versions and ${receipt.requests} requests`;
+}
+
+/** The replicas that have the text in a segment or a snapshot. */
+async function replicasWith({ cluster }: Service, text: string): Promise<string[]> {
+  const nodes = join(cluster.data, "nodes");
+  const files = readdirSync(nodes, { recursive: true, encoding: "utf8" });
+  const found: string[] = [];
+  for (const { name } of await cluster.servers("state-replica")) {
+    const own = files.filter((file) => file.includes(`/${name}/`) && !file.includes("/history"));
+    const folder = join(nodes, dirname(own.find((file) => file.endsWith(".segment")) ?? ""));
+    const contents = await Promise.all([
+      ...listSegments(folder).map(async (file) => (await loadSegmentFile(realDisk, folder, file)).bytes),
+      ...own.filter((file) => file.endsWith(".snapshot")).map((file) => readFile(join(nodes, file))),
+    ]);
+    if (contents.some((bytes) => bytes.includes(text))) found.push(name);
+  }
+  return found;
+}
+
+/** A replica may be compressing or dropping a segment, or be new and not have its files yet. */
+export async function checkErased(service: Service): Promise<void> {
+  const isErased = async (): Promise<boolean> => {
+    for (const { name, kept } of service.model.erased) {
+      expect(await replicasWith(service, name), `the replicas that hold ${name}`).toEqual([]);
+      expect(await replicasWith(service, kept), `the replicas that hold ${kept}`).not.toEqual([]);
+    }
+    return true;
+  };
+  await until("the erased names are gone", LIMIT_MS / 8, isErased, 4 * POLL_MS);
+}
