@@ -31,3 +31,12 @@ test("a value in canonical order is what a reader of the text gets", () => {
   };
   expect(inCanonicalOrder(value)).toStrictEqual(JSON.parse(canonicalJson(value)));
 });
+
+test("objects that differ only in a middle key are not taken for each other", () => {
+  const values = [
+    { z: 1, b: 2, a: 3 },
+    { z: 1, c: 2, a: 3 },
+    { z: 1, b: 2, a: undefined },
+  ];
+  expect(values.map(canonicalJson)).toEqual(['{"a":3,"b":2,"z":1}', '{"a":3,"c":2,"z":1}', '{"b":2,"z":1}']);
+});

@@ -7,26 +7,41 @@ export function canonicalJson(value: unknown): string {
   if (value === null || typeof value !== "object") return JSON.stringify(value) ?? "null";
   if (Array.isArray(value)) return hasNoKeys(value) ? JSON.stringify(value) : `[${value.map(canonicalJson).join(",")}]`;
   let text = "";
-  for (const key of sortedKeys(value)) {
+  for (const { key, first, later } of fieldsOf(value)) {
     const item = (value as Readonly<Record<string, unknown>>)[key];
-    if (item !== undefined) text += `${text === "" ? "{" : ","}${quoted(key)}:${canonicalJson(item)}`;
+    if (item !== undefined) text += (text === "" ? first : later) + canonicalJson(item);
   }
   return text === "" ? "{}" : `${text}}`;
 }
 
-const FEW_KEYS = 16;
+/** A key, and what precedes its value as the first field and as a later one. */
+interface Field {
+  readonly key: string;
+  readonly first: string;
+  readonly later: string;
+}
 
-/** For few keys, insertion sort is several times faster than `sort`. */
-function sortedKeys(value: object): string[] {
+const FEW_KEYS = 32;
+const SHAPES_MAX = 256;
+/** Most objects have the keys of an earlier one, in the same order. Shapes are found by their first and last key. */
+const shapes: ({ readonly keys: readonly string[]; readonly fields: readonly Field[] } | undefined)[] = Array.from({
+  length: SHAPES_MAX,
+});
+
+const hashOf = (key = ""): number => key.length * 31 + key.charCodeAt(0) * 7 + key.charCodeAt(key.length - 1);
+
+/** In the order of their keys. */
+function fieldsOf(value: object): readonly Field[] {
   const keys = Object.keys(value);
-  if (keys.length > FEW_KEYS) return keys.sort();
-  for (let next = 1; next < keys.length; next++) {
-    const key = keys[next] as string;
-    let at = next;
-    for (; at > 0 && (keys[at - 1] as string) > key; at--) keys[at] = keys[at - 1] as string;
-    keys[at] = key;
-  }
-  return keys;
+  const slot = (hashOf(keys[0]) * 17 + hashOf(keys[keys.length - 1]) * 3 + keys.length) & (SHAPES_MAX - 1);
+  const known = shapes[slot];
+  if (known?.keys.length === keys.length && known.keys.every((key, at) => key === keys[at])) return known.fields;
+  const fields = keys.toSorted().map((key) => {
+    const name = `${quoted(key)}:`;
+    return { key, first: `{${name}`, later: `,${name}` };
+  });
+  if (keys.length <= FEW_KEYS && keys.every((key) => key.length <= SHORT_TEXT)) shapes[slot] = { keys, fields };
+  return fields;
 }
 
 const NEEDS_NO_ESCAPE = /^[ !#-[\]-~]*$/;
@@ -50,7 +65,7 @@ export function inCanonicalOrder(value: unknown): unknown {
   if (typeof value !== "object" || Object.hasOwn(value, "__proto__")) return JSON.parse(canonicalJson(value));
   if (Array.isArray(value)) return [...value].map(inCanonicalOrder);
   const copy: Record<string, unknown> = {};
-  for (const key of sortedKeys(value)) {
+  for (const { key } of fieldsOf(value)) {
     const item = (value as Readonly<Record<string, unknown>>)[key];
     if (item !== undefined) copy[key] = inCanonicalOrder(item);
   }

@@ -46,8 +46,9 @@ export function viewOf(
 }
 
 function evidenceOf(values: ReadonlyMap<string, unknown>, object: string): unknown {
-  if (!values.has(object)) throw new MissingEvidence(object);
-  return values.get(object);
+  const value = values.get(object);
+  if (value === undefined && !values.has(object)) throw new MissingEvidence(object);
+  return value;
 }
 
 export const objectsView = (get: (object: string) => unknown): ObjectsView => ({

@@ -17,12 +17,14 @@ const pathsBelow = (paths: readonly string[], name: string): string[] =>
 
 function picked(value: unknown, paths: readonly string[]): unknown {
   if (!isObject(value)) return value;
-  const fields: [string, unknown][] = [];
+  // No contract has a field named `__proto__`.
+  const fields: Record<string, unknown> = {};
   for (const name of Object.keys(value))
-    if (paths.includes(name)) fields.push([name, value[name]]);
+    if (name === "__proto__") continue;
+    else if (paths.includes(name)) fields[name] = value[name];
     else if (paths.some((path) => path[name.length] === "." && path.startsWith(name)))
-      fields.push([name, picked(value[name], pathsBelow(paths, name))]);
-  return Object.fromEntries(fields);
+      fields[name] = picked(value[name], pathsBelow(paths, name));
+  return fields;
 }
 
 function merged(before: unknown, written: unknown, paths: readonly string[]): unknown {

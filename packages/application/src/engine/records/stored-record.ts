@@ -40,9 +40,9 @@ export function recordOfStored(
 
 function parseRecord(contract: ContractJson, stored: StoredRecord, parse: ParseObject): AcceptanceRecord | undefined {
   /** Includes the stored schema version if it differs from the contract's. */
-  const readOf = (object: string, bytes: string | null): RecordedRead => {
+  const readOf = (object: string, bytes: string | null, parser = parse): RecordedRead => {
     if (bytes === null) return { object, value: null };
-    const { value, schemaVersion } = parse(object, bytes);
+    const { value, schemaVersion } = parser(object, bytes);
     const isCurrent = schemaVersion === (objectContractOf(contract, object)?.version ?? schemaVersion);
     return isCurrent ? { object, value } : { object, value, schema: schemaVersion };
   };
@@ -52,7 +52,8 @@ function parseRecord(contract: ContractJson, stored: StoredRecord, parse: ParseO
   const writes = stored.writes.map(({ object, before, after }): RecordedWrite => {
     const at = positions.get(object) ?? reads.length;
     const earlier = stored.reads[at]?.bytes === before ? (reads[at] as RecordedRead) : readOf(object, before);
-    const later = readOf(object, after);
+    // Most new objects are not read again soon, and a cached one has to survive the young generation.
+    const later = readOf(object, after, before === null ? parseObject : parse);
     const write: Draft<RecordedWrite> = { object, before: earlier.value, after: later.value };
     if (earlier.schema !== undefined) write.beforeSchema = earlier.schema;
     if (later.schema !== undefined) write.afterSchema = later.schema;
