@@ -1,13 +1,13 @@
 /** The step that erases a person, and the check that no later step brings the person back. */
 import { readdirSync } from "node:fs";
-import { readFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { expect } from "vitest";
-import { realDisk } from "../../apps/cluster/src/adapters/journal/disk.ts";
-import { listSegments, loadSegmentFile } from "../../apps/cluster/src/adapters/journal/segments/segment-load.ts";
+import { searchFolder } from "../conduit/search.ts";
 import { until } from "../harness/wait.ts";
 import { FIRST_PASSWORD } from "./model.ts";
 import { LIMIT_MS, POLL_MS, type Service } from "./service.ts";
+
+const REPLICA_FOLDER = /\/state-replica-\d+\/journal$/;
 
 /** A user takes another name, and the old one is erased. The requests in between can still be repaired. */
 export async function erase(service: Service): Promise<string> {
@@ -19,7 +19,7 @@ export async function erase(service: Service): Promise<string> {
   await service.transfer(await service.deposit());
   const input = { name: `${service.newName()}-kept` };
   const { body, key } = await service.send("rename", input, { bearer });
-  expect(await replicasWith(service, name), "before the erasure").not.toEqual([]);
+  expect(replicasWith(service, name), "before the erasure").not.toEqual([]);
   const { id } = await erasures.run.mutate({ selection: { objects: [`user/${body.id}`] }, reason: "lifecycle test" });
   const receipt = await until(
     "the receipt",
@@ -32,29 +32,19 @@ export async function erase(service: Service): Promise<string> {
   return `${receipt.versions} versions and ${receipt.requests} requests`;
 }
 
-/** The replicas that have the text in a segment or a snapshot. */
-async function replicasWith({ cluster }: Service, text: string): Promise<string[]> {
+/** The replicas that have the text in any of their files. */
+function replicasWith({ cluster }: Service, text: string): string[] {
   const nodes = join(cluster.data, "nodes");
-  const files = readdirSync(nodes, { recursive: true, encoding: "utf8" });
-  const found: string[] = [];
-  for (const { name } of await cluster.servers("state-replica")) {
-    const own = files.filter((file) => file.includes(`/${name}/`) && !file.includes("/history"));
-    const folder = join(nodes, dirname(own.find((file) => file.endsWith(".segment")) ?? ""));
-    const contents = await Promise.all([
-      ...listSegments(folder).map(async (file) => (await loadSegmentFile(realDisk, folder, file)).bytes),
-      ...own.filter((file) => file.endsWith(".snapshot")).map((file) => readFile(join(nodes, file))),
-    ]);
-    if (contents.some((bytes) => bytes.includes(text))) found.push(name);
-  }
-  return found;
+  const folders = readdirSync(nodes, { recursive: true, encoding: "utf8" }).filter((path) => REPLICA_FOLDER.test(path));
+  return folders.filter((folder) => searchFolder(join(nodes, folder), [text]).found.flat().length > 0);
 }
 
 /** A replica may be compressing or dropping a segment, or be new and not have its files yet. */
 export async function checkErased(service: Service): Promise<void> {
-  const isErased = async (): Promise<boolean> => {
+  const isErased = (): boolean => {
     for (const { name, kept } of service.model.erased) {
-      expect(await replicasWith(service, name), `the replicas that hold ${name}`).toEqual([]);
-      expect(await replicasWith(service, kept), `the replicas that hold ${kept}`).not.toEqual([]);
+      expect(replicasWith(service, name), `the replicas that hold ${name}`).toEqual([]);
+      expect(replicasWith(service, kept), `the replicas that hold ${kept}`).not.toEqual([]);
     }
     return true;
   };

@@ -18,7 +18,7 @@ export * from "./applications.ts";
 export * from "./configuration-manager/index.ts";
 export * from "./core.ts";
 export * from "./digests.ts";
-export * from "./erased-batches.ts";
+export * from "./erasure/erased-batches.ts";
 export * from "./execution-server/index.ts";
 export * from "./health-monitor/index.ts";
 export * from "./latency-histogram.ts";

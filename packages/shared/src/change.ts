@@ -126,7 +126,7 @@ export interface ChangeRecord {
   readonly serial: number;
   /** One per ticket cluster, in the ticket's order. */
   readonly links: readonly ChainLink[];
-  /** Only in the first entry of a batch in which markers have replaced values (`erasure.ts`). */
+  /** Only in the first entry of a batch in which markers have replaced values (`erased-value.ts`). */
   readonly erasure?: BatchErasure;
 }
 

@@ -110,8 +110,13 @@ export class World {
       },
     });
     this.#databases = databasesOf(this, this.#random.fork("databases"));
-    this.#retention = retentionFor(plan.shape, this, (message) => this.#sendToMasters(message));
-    this.#erasures = plan.shape.erases ? this.#createErasures(replicas) : undefined;
+    const sendToMasters = (message: AnyMessage): void => {
+      for (const master of this.#cluster.manager.masters)
+        this.#transmit(MANAGER, "configuration-manager", master, "state-master", message);
+    };
+    this.#retention = retentionFor(plan.shape, this, sendToMasters);
+    const parts = { replicas, witness: this.#witness, changesOn: this.#cluster.changesOn, sendToMasters, count };
+    this.#erasures = plan.shape.erases ? new SimulatedErasures(this, this.#random.fork("erasures"), parts) : undefined;
     this.#deployment = deploymentFor(plan, this, this.#databases, this.#manager, (input) =>
       this.#deliver(this.#failover.primary, input),
     );
@@ -150,24 +155,6 @@ export class World {
       const random = this.#random.fork(client.name);
       return new SimulatedClient(client, `127.9.0.${index + 1}`, random, { now, nextId, later, submit });
     });
-  }
-
-  #createErasures(replicas: readonly Host[]): SimulatedErasures {
-    return new SimulatedErasures({
-      time: this.time,
-      clients: () => this.clients,
-      replicas,
-      random: this.#random.fork("erasures"),
-      versions: () => this.#witness.versionRows.values(),
-      changesOn: this.#cluster.changesOn,
-      sendToMasters: (message) => this.#sendToMasters(message),
-      count: (kind) => this.#count(kind),
-    });
-  }
-
-  #sendToMasters(message: AnyMessage): void {
-    for (const master of this.#cluster.manager.masters)
-      this.#transmit(MANAGER, "configuration-manager", master, "state-master", message);
   }
 
   /** For inspecting a run manually. */

@@ -19,7 +19,6 @@ import { type LoadedCore, packCore, unpackCore } from "./core-checkpoint.ts";
 import { intactRecords } from "./damaged-votes.ts";
 import { DecisionStream, Followers, PACKED_BYTES_MAX } from "./decision-stream.ts";
 import { convertCore } from "./former-checkpoint.ts";
-import { PART_BYTES_MAX } from "./metadata/checkpoint-blocks.ts";
 import { applyCommand, describePlacement, digestMetadata } from "./metadata/metadata.ts";
 import { packMetadata, unpackMetadata } from "./metadata/metadata-checkpoint.ts";
 import { erasureRootsFrom } from "./metadata/metadata-erasure.ts";
@@ -33,6 +32,7 @@ import { Primary, type PrimaryParts } from "./primary/primary.ts";
 import { RowBacklog } from "./row-backlog.ts";
 import { Spaces } from "./spaces.ts";
 import { memoryStorage } from "./state-export.ts";
+import { statusOf } from "./status.ts";
 import { subscribe } from "./subscriptions.ts";
 import type {
   ApplyEffect,
@@ -183,26 +183,7 @@ class StateMasterCore implements StateMaster {
   }
 
   status(): StateMasterStatus {
-    const { identity, isVoter, masters, truncatedThrough, snapshotBytes, snapshotProgress, lag } = this.#paxos;
-    const progress = snapshotProgress && {
-      doneBytes: snapshotProgress.done * PART_BYTES_MAX,
-      totalBytes: snapshotProgress.parts * PART_BYTES_MAX,
-    };
-    const { outcomes, heads } = this.#context.state;
-    return {
-      identity,
-      isVoter,
-      seats: masters.seats.map(({ server }) => server),
-      truncatedThrough,
-      snapshotBytes,
-      lag,
-      snapshotProgress: progress,
-      rowsAfter: this.#rows.after,
-      isCopying: this.#rows.isCopying,
-      outcomes: outcomes.stored,
-      lacksOutcomes: !outcomes.isComplete,
-      objects: heads.size,
-    };
+    return statusOf(this.#paxos, this.#context.state, this.#rows);
   }
 
   placement() {

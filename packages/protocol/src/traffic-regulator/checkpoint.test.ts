@@ -81,6 +81,7 @@ const EXAMPLES: {
   holdEnded: (number) => ({ kind: "holdEnded", requestId: idOf(number) }),
   erased: () => ({ kind: "erased", before: Number.MAX_SAFE_INTEGER }),
   requestsErased: (number) => ({ kind: "requestsErased", requestIds: [idOf(number)], principals: [] }),
+  repliesErased: (number) => ({ kind: "repliesErased", number: number + 1, at: WALL, requestIds: [idOf(number)] }),
   withdrawn: (number) => ({ kind: "withdrawn", requestId: idOf(number) }),
   cleared: (number) => ({ kind: "cleared", requestId: idOf(number) }),
   unqualified: (number) => ({

@@ -1,5 +1,5 @@
-/** A request as the driver hands it to the traffic regulator's core. Types only. */
-import type { IndexStep } from "@redoubt/shared";
+/** A request as the driver hands it to the traffic regulator's core, and the record of its erasure. Types only. */
+import type { IndexStep, RequestId } from "@redoubt/shared";
 
 /** An input field that violates the contract. `field` is a JSON pointer ("" = the whole body). */
 export interface FieldProblem {
@@ -48,4 +48,12 @@ export interface AdmitRequest {
   /** Only for a system principal: the loaded version that admits it instead of the active one. */
   readonly applicationVersion?: string;
   readonly indexStep?: IndexStep;
+}
+
+/** The masters have decided an erasure. The replies of these requests go, and those of all reads, which no history lists. */
+export interface RepliesErasedRecord {
+  readonly kind: "repliesErased";
+  readonly number: number;
+  readonly at: number;
+  readonly requestIds: readonly RequestId[];
 }

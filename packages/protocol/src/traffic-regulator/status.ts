@@ -24,5 +24,9 @@ export interface RegulatorStatus {
   readonly configurationVersion: number;
   /** Epoch of this regulator's primacy; 0 while it is not the primary. */
   readonly epoch: Epoch;
+  /** Counts the times that it has dropped inputs or replies. Its host then replaces its checkpoints. */
+  readonly erasures: number;
+  /** The number of the last erasure that it has applied. */
+  readonly lastErasure: number;
   readonly logs: { readonly L1: number; readonly L2: number; readonly L3: number };
 }

@@ -2,7 +2,6 @@
  * The inputs, effects, journal records and dependencies of the traffic regulator's core. The rules are in
  * docs/internals/protocol.md §3, §5, §6 and §7.
  */
-import { type RepliesErasedRecord } from "./logs/erased-replies.ts";
 import type {
   Diagnosis,
   Digest,
@@ -34,14 +33,15 @@ import type {
   Random,
   RecordNumber,
 } from "../core.ts";
+import type { OverloadRules } from "./overload-rules.ts";
 import type { RegulatedApplication } from "./regulated-application.ts";
-import type { AdmitRequest, EndUser } from "./request-types.ts";
+import type { AdmitRequest, EndUser, RepliesErasedRecord } from "./request-types.ts";
 import type { CompileExpression } from "./rule-language.ts";
 import type { RegulatorStatus } from "./status.ts";
 
 export type * from "./regulated-application.ts";
 export type * from "./request-types.ts";
-export type { QuarantineReason };
+export type { OverloadRules, QuarantineReason };
 
 export type TrafficRegulatorInput =
   | CommonInput<ToTrafficRegulator, RegulatorRecord>
@@ -345,16 +345,6 @@ export interface TrafficRegulatorDependencies {
   readonly compileExpression?: CompileExpression;
 }
 
-/** When a domain is overloaded, and how much must be known to split it. */
-export interface OverloadRules {
-  /** Number of concurrent requests at its holder. */
-  readonly running: number;
-  /** How long that load must be sustained, in milliseconds. */
-  readonly sustainedMs: number;
-  /** Minimum number of recent requests needed to plan a split. */
-  readonly requestsMin: number;
-}
-
 export interface TrafficRegulatorConfiguration {
   readonly self: ServerName;
   readonly masters: readonly ServerName[];
@@ -399,8 +389,4 @@ export interface TrafficRegulator
   clientOf(credentialDigest: string): string | undefined;
   isBlocked(who: { readonly principal?: string; readonly address?: string }): boolean;
   placement(): readonly DomainRecord[];
-  /** Counts the times that it has dropped inputs or replies. Its host then replaces its checkpoints. */
-  readonly erasures: number;
-  /** The number of the last erasure that it has applied. */
-  readonly lastErasure: number;
 }

@@ -14,12 +14,14 @@ import type { SimulatedClient } from "./clients.ts";
 const ROUND_MS = 50;
 const OBJECTS_MAX = 3;
 
-export interface ErasingWorld {
+interface World {
   readonly time: VirtualTime;
-  readonly clients: () => readonly SimulatedClient[];
+  readonly clients: readonly SimulatedClient[];
+}
+
+interface Parts {
   readonly replicas: readonly Host[];
-  readonly random: SeededRandom;
-  readonly versions: () => Iterable<readonly VersionRow[]>;
+  readonly witness: { readonly versionRows: ReadonlyMap<string, readonly VersionRow[]> };
   readonly changesOn: (records: readonly unknown[]) => StoredChange[];
   readonly sendToMasters: (message: AnyMessage) => void;
   readonly count: (kind: string) => void;
@@ -37,7 +39,9 @@ const confirmedBy = ({ core }: Host): number => {
 };
 
 export class SimulatedErasures {
-  readonly #world: ErasingWorld;
+  readonly #world: World;
+  readonly #random: SeededRandom;
+  readonly #parts: Parts;
   readonly #approved = new Set<Digest>();
   readonly #disks: ErasedDisk[] = [];
   readonly #confirmed = new Map<ServerName, number>();
@@ -45,9 +49,11 @@ export class SimulatedErasures {
   #orders = 0;
   #nextAt: number;
 
-  constructor(world: ErasingWorld) {
+  constructor(world: World, random: SeededRandom, parts: Parts) {
+    this.#random = random;
+    this.#parts = parts;
     this.#world = world;
-    this.#nextAt = world.random.between(300, 700);
+    this.#nextAt = random.between(300, 700);
     world.time.later(ROUND_MS, () => this.#round());
   }
 
@@ -55,7 +61,7 @@ export class SimulatedErasures {
     const order = this.#order;
     if (message.kind !== "erasureStatus" || message.query !== order?.message.query) return;
     const { plan, last, refusal } = message;
-    const { time, random, count } = this.#world;
+    const { time } = this.#world;
     if (plan && plan.digest !== order.plan?.digest) order.plan = { digest: plan.digest, at: time.now };
     const outcome = refusal
       ? "Refused"
@@ -63,13 +69,14 @@ export class SimulatedErasures {
         ? "Decided"
         : plan && order.isPreview && "Previewed";
     if (!outcome) return;
-    count(`erasures${outcome}`);
+    this.#parts.count(`erasures${outcome}`);
     this.#order = undefined;
-    this.#nextAt = time.now + random.between(0, 400);
+    this.#nextAt = time.now + this.#random.between(0, 400);
   }
 
   #round(): void {
-    const { time, replicas, clients, sendToMasters } = this.#world;
+    const { time, clients } = this.#world;
+    const { replicas, sendToMasters } = this.#parts;
     time.later(ROUND_MS, () => this.#round());
     for (const host of replicas) {
       const confirmed = host.running && host.isIdle ? confirmedBy(host) : this.#confirmed.get(host.server);
@@ -82,7 +89,7 @@ export class SimulatedErasures {
     if (!order) return;
     const { plan } = order;
     const isAnswered = (at: number): boolean =>
-      clients().every(({ history }) => history.every((each) => each.completedAt !== undefined || each.invokedAt > at));
+      clients.every(({ history }) => history.every((each) => each.completedAt !== undefined || each.invokedAt > at));
     if (plan && isAnswered(plan.at)) {
       this.#approved.add(plan.digest);
       order.message = { ...order.message, isPreview: false, approved: plan.digest };
@@ -91,9 +98,9 @@ export class SimulatedErasures {
   }
 
   #draw(): Order | undefined {
-    const { random, versions } = this.#world;
+    const random = this.#random;
     const newest = new Map<string, number>();
-    for (const rows of versions())
+    for (const rows of this.#parts.witness.versionRows.values())
       for (const { object, number } of rows)
         if (!object.startsWith("$") && number > (newest.get(object) ?? 1)) newest.set(object, number);
     if (newest.size === 0) return undefined;
@@ -112,7 +119,7 @@ export class SimulatedErasures {
   #diskOf(host: Host, isAtEnd: boolean): ErasedDisk {
     const { server, disk } = host;
     const records = [...disk.records.keys()].flatMap((number) => disk.read(number) ?? []);
-    const changes = this.#world.changesOn(records);
+    const changes = this.#parts.changesOn(records);
     return {
       server,
       confirmed: confirmedBy(host),
@@ -123,7 +130,7 @@ export class SimulatedErasures {
   }
 
   observed(): ObservedErasures {
-    const atEnd = this.#world.replicas.map((host) => this.#diskOf(host, true));
+    const atEnd = this.#parts.replicas.map((host) => this.#diskOf(host, true));
     return { approved: this.#approved, disks: [...this.#disks, ...atEnd] };
   }
 }

@@ -7,7 +7,7 @@ import {
   readErasurePlan,
   type Slot,
 } from "@redoubt/shared";
-import { ErasureTree } from "../../erased-batches.ts";
+import { ErasureTree } from "../../erasure/erased-batches.ts";
 import type { EraseCommand } from "../commands.ts";
 import type { Applied, MetadataState } from "./metadata-state.ts";
 

@@ -15,7 +15,7 @@ import {
   type SnapshotName,
 } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
-import { isProvenBy } from "../../erased-batches.ts";
+import { isProvenBy } from "../../erasure/erased-batches.ts";
 import { isIntactBatch } from "../../well-formed.ts";
 import { journal, type Replica, type Step } from "../context.ts";
 import { sourcesOf } from "../scrub/sources.ts";

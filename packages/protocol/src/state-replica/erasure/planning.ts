@@ -1,7 +1,7 @@
 /** The dry run of an erasure. It changes nothing, and yields the same plan on every correct replica. */
 import { type BatchEdit, type Digest, encodeErasurePlan, type ErasureTerms } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
-import { digestErased, eraseInBatch } from "../../erased-batches.ts";
+import { digestErased, eraseInBatch } from "../../erasure/erased-batches.ts";
 import type { HistorySources } from "../scrub/sources.ts";
 import { skipRanges } from "../storage/snapshot.ts";
 import { decodeVersion, type SnapshotVersion } from "../storage/snapshot-format.ts";

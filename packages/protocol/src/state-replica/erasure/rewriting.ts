@@ -14,7 +14,7 @@ import {
   type SnapshotName,
 } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
-import { digestErased, ErasureTree, eraseInBatch, isErasable, withProof } from "../../erased-batches.ts";
+import { digestErased, ErasureTree, eraseInBatch, isErasable, withProof } from "../../erasure/erased-batches.ts";
 import type { HistorySources } from "../scrub/sources.ts";
 import { skipRanges } from "../storage/snapshot.ts";
 import type { AbandonedRecords, StateReplicaDurable } from "../types.ts";

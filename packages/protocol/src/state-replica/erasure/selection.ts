@@ -17,7 +17,7 @@ import {
 } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import type { RecordNumber } from "../../core.ts";
-import { isErasable } from "../../erased-batches.ts";
+import { isErasable } from "../../erasure/erased-batches.ts";
 import { CopyFinder, isEffect, isTotal, isUniqueValue, objectsOfEffect } from "./built-in-copies.ts";
 
 interface OpenEdit extends EntryEdit {

@@ -20,7 +20,8 @@ import { judgeDivergenceNow, loseAttempt, startRuns } from "../attribution/index
 import { append, isPrimary, sendTo } from "../context.ts";
 import { eraseBefore } from "../learning/index.ts";
 import { domainOf, moveLeases, repeatSplit, reviewPlacement, sendTicketKey, sendTicketKeys } from "../leases/index.ts";
-import { generationAt, noteById, type PendingRequest, type RepliesErasedRecord, reportEvent } from "../logs/index.ts";
+import { generationAt, noteById, type PendingRequest, reportEvent } from "../logs/index.ts";
+import type { RepliesErasedRecord } from "../types.ts";
 import { advance, finishFetching } from "./advance.ts";
 import { settleChange } from "./completion.ts";
 import { dispatchWaiting } from "./dispatch.ts";

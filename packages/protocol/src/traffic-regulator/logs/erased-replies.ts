@@ -44,11 +44,3 @@ export class ErasedReplies {
     this.#requests = new Map(requests);
   }
 }
-
-/** The masters have decided an erasure. The replies of these requests go, and those of all reads, which no history lists. */
-export interface RepliesErasedRecord {
-  readonly kind: "repliesErased";
-  readonly number: number;
-  readonly at: number;
-  readonly requestIds: readonly RequestId[];
-}

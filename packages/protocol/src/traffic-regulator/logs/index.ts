@@ -31,4 +31,3 @@ export { FIRST_GENERATION, generationAt } from "./seed-generation.ts";
 export { countFailure, note, noteAnswered, noteById, reportEvent } from "./state.ts";
 export { RequestTrace } from "./traces.ts";
 export { isHiddenAsInternal, type VerifiedEntry } from "./verified-log.ts";
-export type { RepliesErasedRecord } from "./erased-replies.ts";

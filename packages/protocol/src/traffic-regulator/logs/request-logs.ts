@@ -5,9 +5,15 @@
  */
 import { assert, type ByteReader, type ByteWriter, erasureMarker, type RequestId, ZERO_DIGEST } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
-import type { InvalidRequestRecord, LogName, QuarantinedRecord, VerifiedRecord } from "../types.ts";
+import type {
+  InvalidRequestRecord,
+  LogName,
+  QuarantinedRecord,
+  RepliesErasedRecord,
+  VerifiedRecord,
+} from "../types.ts";
 import { ConflictCounts } from "./conflict-counts.ts";
-import { ErasedReplies, type RepliesErasedRecord } from "./erased-replies.ts";
+import { ErasedReplies } from "./erased-replies.ts";
 import { EventOutbox } from "./event-outbox.ts";
 import { type HeldEntry, HeldRequests, type MalformedEntry } from "./held-requests.ts";
 import { KeyIndex } from "./key-index.ts";

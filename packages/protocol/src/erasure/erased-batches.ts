@@ -17,9 +17,9 @@ import {
   isLegacy,
   ZERO_DIGEST,
 } from "@redoubt/shared";
-import type { Hasher } from "./core.ts";
-import { computeC1, contentDigestOf, digestReply } from "./digests.ts";
-import { hashWritten } from "./hashing.ts";
+import type { Hasher } from "../core.ts";
+import { computeC1, contentDigestOf, digestReply } from "../digests.ts";
+import { hashWritten } from "../hashing.ts";
 
 /** A deletion holds no value, and stays readable. */
 export const isErasable = (bytes: string): boolean => !isErased(bytes) && !isAbsent(bytes);

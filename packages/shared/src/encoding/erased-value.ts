@@ -2,7 +2,7 @@
  * What stands in history for an erased value, input or reply. It is JSON that begins with a space, which canonical JSON
  * never does, and replicas refuse it from execution servers.
  */
-import type { Digest } from "./ids.ts";
+import type { Digest } from "../ids.ts";
 
 const PREFIX = ' ["erased",';
 const MARKER = /^ \["erased",(\d{1,16}),"([0-9a-f]{64})"\]$/;

@@ -1,6 +1,6 @@
 /** A Byzantine replica that lies about snapshots. The simulator uses it; production code must not import it. */
 import { digestText } from "@redoubt/protocol";
-import type { ReplicaAdversaryFactory } from "./replica-adversaries.ts";
+import type { ReplicaAdversaryFactory } from "../replica-adversaries.ts";
 
 const COLON = 0x3a;
 const isDigit = (byte: number | undefined): boolean => byte !== undefined && byte >= 0x31 && byte <= 0x39;

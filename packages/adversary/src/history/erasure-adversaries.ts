@@ -1,7 +1,7 @@
 /** Servers that try to erase what nobody ordered, or to keep what was erased. Only the simulator uses them. */
 import { eraseInBatch, type Hasher } from "@redoubt/protocol";
 import { type Batch, encodeErasurePlan, type EntryEdit, readErasurePlan, type RequestId } from "@redoubt/shared";
-import type { SeededAdversaryFactory } from "./adversary.ts";
+import type { SeededAdversaryFactory } from "../adversary.ts";
 
 const MASTERS = ["state-master-1", "state-master-2", "state-master-3"];
 
