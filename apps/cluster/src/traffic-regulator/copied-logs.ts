@@ -53,11 +53,13 @@ export class CopiedLogs {
     return new CopiedLogs(core, journal, server);
   }
 
+  /** Also call it without records, because an erasure may be waiting for its checkpoint. */
   take(records: readonly Uint8Array[]): void {
     if (this.#isStopping) return;
     const first = this.journal.records;
     for (const record of records) this.journal.append(record, "written");
-    step(this.core, { kind: "replay", first, records: records.map(recordCodec.decode) as never });
+    if (records.length > 0)
+      step(this.core, { kind: "replay", first, records: records.map(recordCodec.decode) as never });
     this.#checkpoints.makeIfDue();
   }
 }

@@ -85,7 +85,7 @@ export class RegulatorStandby {
     const logs = this.#copy.take(message);
     if (logs?.kind === "state") void this.#begin({ ...logs, epoch: message.epoch });
     else {
-      if (logs && logs.records.length > 0) this.#logs?.take(logs.records);
+      if (logs) this.#logs?.take(logs.records);
       this.#ask();
     }
   }

@@ -51,7 +51,10 @@ export function eraseInBatch(
     const record = records[edit.index];
     if (record) records[edit.index] = eraseEntry(hasher, record, edit, at);
   }
-  records[0] = { ...records[0], erasure: { content: contentDigestOf(hasher, batch), number, proof: [] } };
+  const [first] = records;
+  // The digest of a change from before batches covers neither its bytes nor its HMACs, so those may differ between replicas.
+  const content = isLegacy(first) ? ZERO_DIGEST : contentDigestOf(hasher, batch);
+  records[0] = { ...first, ticket: { ...first.ticket, entries: {} }, erasure: { content, number, proof: [] } };
   return records;
 }
 
