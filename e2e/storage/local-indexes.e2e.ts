@@ -122,6 +122,14 @@ const prepared = check("0.4.0 stores rows, and indexes them again after an upgra
   await write();
   expect(await old.redoubt("state", "list", "$index/item.coded/")).not.toEqual([]);
   before = await expectResults();
+  // The last change is answered but not verified, and has pages that the new release's tests do not expect.
+  const [last] = onShelf("shelf-1");
+  await request("remove", { id: last?.id });
+  signalAll(
+    [1, 2, 3].map((number) => old.pidOf(`state-master-${number}`)),
+    "SIGSTOP",
+  );
+  await request("put", { items: [last] });
   await old.cutPower();
 });
 
@@ -141,7 +149,7 @@ const moved = check("the upgraded folder gives the same replies without a deploy
 
 const repaired = check("history checks pass, and a repair of changes from both times shows", [moved], async () => {
   const { counts } = await cluster.redoubt("history", "check", "--since", deployedAt);
-  expect(counts).toMatchObject({ passed: 7, failed: 0, unjudged: 0 });
+  expect(counts).toMatchObject({ passed: 9, failed: 0, unjudged: 0 });
   const { id } = await cluster.redoubt("repair", "plan", "--operation", "remove");
   await cluster.redoubt("repair", "apply", `${id}`, "--reason", "a test");
   expect((await request("summary", {})).count).toBe(model.size + 2);
