@@ -9,7 +9,8 @@ import { programOf } from "./systems.mjs";
 const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [--peers [--restate]] [--callers 1,10,100] [--work 1,10] [--seconds 5] [--rounds 3] [--json]
                  [--work-callers 10] [--keep FILE | --compare FILE] [--against FOLDER] [--reads]
        npm run bench -- --conduit [--against FOLDER] [--only redoubt] [--callers 1,20] [--seconds 3] [--rounds 3] [--warm-up 90] [--json]
-       npm run bench -- --rows 20000,200000 [--maintenance] [--only redoubt] [--callers 20] [--seconds 5] [--rounds 3] [--warm-up 25] [--json]
+       npm run bench -- --rows 20000,200000 [--maintenance | --joining] [--against FOLDER] [--only redoubt] [--callers 20]
+                 [--seconds 5] [--rounds 3] [--warm-up 25] [--json]
        npm run bench -- --paper [--out FOLDER] [--seconds 1] [--rounds 3] [--json]
        npm run bench -- --idle [--requests 0] [--seconds 60] [--profile optimized] [--json]
        npm run bench -- --growth [--requests 1000000] [--seconds 5] [--rounds 3] [--profile optimized] [--json]
@@ -22,6 +23,7 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
   --rows       measure a table with each of these numbers of rows instead: load, get, list and change, memory, disk, and a start
                after kill -9. Unless --only is given, also on Express with PostgreSQL
   --maintenance with --rows: at the last size, also time an export, a backup, more replicas and masters, and a restore
+  --joining    like --maintenance, but only more replicas and masters
   --peers      also measure the same transfer on three etcd nodes, and Conduit. etcd is downloaded from Debian into a cache folder,
                whose path is printed. A system that is unavailable is skipped and reported
   --restate    with --peers: also measure Restate, from npm. Its server calls api.github.com when it starts
@@ -57,6 +59,7 @@ const FLAGS = {
   conduit: { type: "boolean", default: false },
   rows: { type: "string", default: "" },
   maintenance: { type: "boolean", default: false },
+  joining: { type: "boolean", default: false },
   "warm-up": { type: "string", default: "" },
   peers: { type: "boolean", default: false },
   restate: { type: "boolean", default: false },
@@ -121,7 +124,7 @@ export function readOptions() {
   if (against !== undefined && !existsSync(programOf(against)))
     refuse(`--against: ${against} is not a checkout of Redoubt`);
   if (flags.restate && !flags.peers) refuse("--restate requires --peers");
-  if (flags.maintenance && flags.rows === "") refuse("--maintenance requires --rows");
+  if ((flags.maintenance || flags.joining) && flags.rows === "") refuse("--maintenance and --joining require --rows");
   if (flags.out !== "" && !flags.paper) refuse("--out requires --paper");
   const out = resolve(flags.out);
   if (flags.paper && !existsSync(out)) refuse(`--out: there is no folder ${out}`);
@@ -131,6 +134,7 @@ export function readOptions() {
     conduit: flags.conduit,
     rows: rowsOf(flags, refuse),
     maintenance: flags.maintenance,
+    joining: flags.joining,
     idle: flags.idle,
     growth: flags.growth,
     paper: flags.paper,
@@ -171,7 +175,7 @@ export function readOptions() {
 /** @param {Record<string, string | boolean>} flags @param {(message: string) => never} refuse */
 function rowsOf(flags, refuse) {
   if (flags.rows === "") return [];
-  const other = ["conduit", "paper", "idle", "growth", "peers", "against", "keep", "compare", "reads", "requests"].find(
+  const other = ["conduit", "paper", "idle", "growth", "peers", "keep", "compare", "reads", "requests"].find(
     (name) => flags[name],
   );
   if (other) refuse(`--rows cannot be combined with --${other}`);

@@ -7,6 +7,7 @@ import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { freePortBlock } from "../tooling/setup/ports.mjs";
 import { currentCommit } from "../tooling/test/results.mjs";
 import { measureConduit } from "./conduit.mjs";
 import { assertEqualWork } from "./equal-work.mjs";
@@ -240,7 +241,8 @@ async function reportRows() {
   const peers = await fetchWantedPeers();
   /** @type {Record<number, object>} */
   const rows = {};
-  for await (const [count, figures] of measureRows(session, options, peers.found.express)) {
+  const other = options.against ? { checkout: options.against, portBase: await freePortBlock() } : undefined;
+  for await (const [count, figures] of measureRows(session, options, peers.found.express, other)) {
     rows[count] = figures;
     process.stdout.write(`\n${rowsText(count, figures)}`);
   }

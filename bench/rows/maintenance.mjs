@@ -7,23 +7,25 @@ const HISTORY_LIMIT_MS = 3_600_000;
 /**
  * @param {import("../session.mjs").Session} session
  * @param {import("./table.mjs").Table} table
- * @param {string} folder for the export and the backup
+ * @param {string | undefined} folder for the export and the backup; without one, only joining is timed
  * @returns {Promise<Record<string, number>>} seconds by task
  */
 export async function timeMaintenance(session, table, folder) {
   const cluster = session.cluster(table.name);
-  const backup = join(folder, "rows.backup");
+  const backup = folder && join(folder, `${table.name}.backup`);
   /** @type {Record<string, number>} */
   const seconds = {};
   /** @param {string} task @param {() => Promise<void>} work */
   const time = async (task, work) => {
-    session.print(`rows: ${task}`);
+    session.print(`rows: ${table.name}: ${task}`);
     const startedAt = performance.now();
     await work();
     seconds[task] = (performance.now() - startedAt) / 1_000;
   };
-  await time("export", () => runToEnd(cluster, "data", "export", join(folder, "rows.jsonl")));
-  await time("backup", () => runToEnd(cluster, "backup", "create", backup));
+  if (backup) {
+    await time("export", () => runToEnd(cluster, "data", "export", join(folder, `${table.name}.jsonl`)));
+    await time("backup", () => runToEnd(cluster, "backup", "create", backup));
+  }
   for (const group of ["replica", "master"]) {
     const resize = (/** @type {string} */ count) =>
       runToEnd(cluster, "degree", "apply", `state-${group}`, "--count", count);
@@ -31,6 +33,7 @@ export async function timeMaintenance(session, table, folder) {
     await time(`history of the new ${group}s`, () => cluster.holdsHistory(HISTORY_LIMIT_MS));
     await resize("3");
   }
-  session.print("rows: restore");
+  if (!backup) return seconds;
+  session.print(`rows: ${table.name}: restore`);
   return { ...seconds, "restore and start": await table.restore(backup) };
 }

@@ -1,4 +1,6 @@
-/** `npm run bench -- --rows N`: a table of each given size, in a cluster and on Express with PostgreSQL. */
+/** `npm run bench -- --rows N`: a table of each given size, in a cluster, in another version's and on Express with PostgreSQL. */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
 import { medianOf } from "../measure.mjs";
 import { short, table } from "../report.mjs";
 import { startExpress, startRedoubt } from "../systems.mjs";
@@ -25,19 +27,29 @@ const sum = (/** @type {number[]} */ values) => values.reduce((total, value) => 
 
 /**
  * @param {Session} session @param {Options} options @param {import("../fetch-peers.mjs").Peer | undefined} express
+ * @param {{ checkout: string, portBase: number }} [other]
  * @returns {AsyncGenerator<[rows: number, bySystem: Record<string, Figures>]>}
  */
-export async function* measureRows(session, options, express) {
-  const { data, profile } = options;
+export async function* measureRows(session, options, express, other) {
+  const { data } = options;
+  const flags = ["--profile", options.profile];
   const tables = [
     ...(express ? [new Table(session, data, "express", startExpress(express, "express-rows"))] : []),
-    new Table(session, data, "redoubt", (application, place) =>
-      startRedoubt(application, place, ["--profile", profile]),
-    ),
+    ...(other ? [new Table(session, data, "other", startOther(other, flags))] : []),
+    new Table(session, data, "redoubt", (application, place) => startRedoubt(application, place, flags)),
   ];
   for (const each of tables) await each.start();
   for (const rows of options.rows) yield [rows, await measureSize(session, options, tables, rows)];
 }
+
+/** With that version's own copy of the table. @param {{ checkout: string, portBase: number }} other @param {string[]} flags @returns {import("../session.mjs").Start} */
+const startOther =
+  ({ checkout, portBase }, flags) =>
+  (application, place) => {
+    const own = { ...place, folder: join(place.folder, "other"), portBase };
+    mkdirSync(own.folder, { recursive: true });
+    return startRedoubt({ ...application, folder: join(checkout, "bench/rows/application") }, own, flags, checkout);
+  };
 
 /** @param {Session} session @param {Options} options @param {Table[]} tables @param {number} rows */
 async function measureSize(session, options, tables, rows) {
@@ -46,28 +58,29 @@ async function measureSize(session, options, tables, rows) {
   const loads = Object.fromEntries(
     KINDS.map((kind) => [kind, { workload: `rows-${kind}`, options: { rows }, callers, seconds }]),
   );
-  const loaded = new Map();
-  for (const each of tables) loaded.set(each, await each.growTo(rows));
-  for (const { name } of tables)
-    for (const load of Object.values(loads))
+  const loaded = await Table.growTo(tables, rows);
+  for (const load of Object.values(loads))
+    for (const { name } of tables)
       await session.load(name, { ...load, seconds: options.clusterWarmUpSeconds / KINDS.length });
   const runs = await session.measure(`${rows} rows:`, loads, rounds);
   /** @type {Record<string, Figures>} */
   const figures = {};
-  // The cluster comes first, before it is idle and releases memory.
-  for (const each of tables.toReversed()) {
+  // All are weighed at once, before a cluster is idle and releases memory.
+  const weighed = await Promise.all(tables.toReversed().map(async (each) => ({ each, weights: await each.weigh() })));
+  for (const { each, weights } of weighed) {
     const points = Object.entries(runs[each.name] ?? {});
     figures[each.name] = {
-      loadedPerSecond: loaded.get(each),
+      loadedPerSecond: loaded.get(each) ?? 0,
       requests: Object.fromEntries(points.map(([kind, all]) => [kind, medianOf(all)])),
       failed: sum(points.flatMap(([, all]) => all.map(({ failed = 0 }) => failed))),
-      ...(await each.weigh()),
+      ...weights,
       startSeconds: await each.restartAfterKill(),
     };
   }
-  const [cluster, { redoubt }] = [tables.at(-1), figures];
-  if (options.maintenance && rows === options.rows.at(-1) && cluster && redoubt)
-    redoubt.maintenanceSeconds = await timeMaintenance(session, cluster, options.data);
+  if (!(options.maintenance || options.joining) || rows !== options.rows.at(-1)) return figures;
+  const folder = options.maintenance ? options.data : undefined;
+  for (const each of tables.filter(({ name }) => name !== "express"))
+    Object.assign(figures[each.name] ?? {}, { maintenanceSeconds: await timeMaintenance(session, each, folder) });
   return figures;
 }
 

@@ -64,7 +64,7 @@ async function measure() {
   await table.start();
   const [costs, restarts] = [new Map(), new Map()];
   for (const rows of objects) {
-    await table.growTo(rows);
+    await Table.growTo([table], rows);
     const before = await usage();
     await change(requests);
     costs.set(rows, Math.round((1e6 * ((await usage()).cpuSeconds - before.cpuSeconds)) / requests));

@@ -8,8 +8,10 @@ import { killAll, memoryOf } from "../processes.mjs";
 
 const APPLICATION = { folder: fileURLToPath(new URL("application", import.meta.url)), computes: false };
 const PART = "rows";
+const FOLDERS = { redoubt: "cluster", other: "other/cluster", express: "postgres" };
 const LOADERS = 3;
-const PRINT_EVERY = 20_000;
+/** Rows that a table loads in one turn. */
+const TURN_ROWS = 20_000;
 export const ROW_CALLERS = 20;
 
 /** A command that must succeed, however long it takes. @param {import("../../tooling/setup/cluster.mjs").LocalCluster} cluster @param {string[]} args */
@@ -27,12 +29,12 @@ export class Table {
   /**
    * @param {import("../session.mjs").Session} session
    * @param {string} folder of the session
-   * @param {"redoubt" | "express"} name
+   * @param {"redoubt" | "other" | "express"} name
    * @param {import("../session.mjs").Start} start
    */
   constructor(session, folder, name, start) {
     this.#session = session;
-    this.#folder = join(folder, PART, name === "redoubt" ? "cluster" : "postgres");
+    this.#folder = join(folder, PART, FOLDERS[name]);
     this.#start = start;
     this.name = name;
   }
@@ -55,18 +57,19 @@ export class Table {
     return elapsedMs;
   }
 
-  /** @param {number} total @returns {Promise<number>} rows added per second */
-  async growTo(total) {
-    const added = total - this.rows;
-    let totalMs = 0;
-    while (this.rows < total) {
-      const from = this.rows;
-      this.rows = Math.min(total, from + PRINT_EVERY);
-      const ms = await this.send("load", LOADERS, { from });
-      totalMs += ms;
-      this.#session.print(`rows: ${this.name} has ${this.rows}, ${Math.round((1_000 * (this.rows - from)) / ms)}/s`);
-    }
-    return (1_000 * added) / totalMs;
+  /** The tables take turns. @param {Table[]} tables of one size @param {number} total @returns {Promise<Map<Table, number>>} rows added per second */
+  static async growTo(tables, total) {
+    const first = tables[0]?.rows ?? total;
+    const spentMs = new Map(tables.map((table) => [table, 0]));
+    for (let from = first, order = tables; from < total; from += TURN_ROWS, order = order.toReversed())
+      for (const table of order) {
+        table.rows = Math.min(total, from + TURN_ROWS);
+        const ms = await table.send("load", LOADERS, { from });
+        spentMs.set(table, ms + (spentMs.get(table) ?? 0));
+        const rate = Math.round((1_000 * (table.rows - from)) / ms);
+        table.#session.print(`rows: ${table.name} has ${table.rows}, ${rate}/s`);
+      }
+    return new Map([...spentMs].map(([table, ms]) => [table, (1_000 * (total - first)) / ms]));
   }
 
   /** Each server and database under its own name. @returns {Promise<import("../processes.mjs").Components>} */
