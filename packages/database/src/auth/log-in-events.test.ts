@@ -76,3 +76,11 @@ test("listeners are notified of successful and failed logins", async () => {
   await end();
   await expect.poll(() => listener.onEnd.mock.calls.length).toBe(1);
 });
+
+test("expired sessions go with the next event", async () => {
+  const session = (id: string, ms: number) => ({ id, token: id, expiresAt: new Date(Date.now() + ms) });
+  const sessions = { create: [session("expired", -1_000), session("valid", 600_000)] };
+  await client.user.create({ data: { id: "ada", name: "Ada", email: "ada@example.org", sessions } });
+  await events.remove("any");
+  expect(await client.session.findMany({ select: { id: true } })).toEqual([{ id: "valid" }]);
+});

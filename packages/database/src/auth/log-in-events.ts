@@ -153,8 +153,10 @@ export class LogInEvents {
     return rows.map(({ readyAt: _, sentences, ...event }) => ({ ...event, sentences: countsIn(sentences) }));
   }
 
+  /** Also deletes expired sessions. Only logins add any, and better-auth deletes only one that a browser presents. */
   async remove(id: string): Promise<void> {
     await this.#client.logInEvent.deleteMany({ where: { id } });
+    await this.#client.session.deleteMany({ where: { expiresAt: { lt: new Date() } } });
   }
 }
 

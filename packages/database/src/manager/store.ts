@@ -16,6 +16,7 @@ import { IdempotencyKeyRepository } from "./idempotency-keys.ts";
 import { CopyRepository } from "./copies.ts";
 import { IncidentGroupRepository } from "./incident-groups.ts";
 import { IncidentRepository } from "./incidents.ts";
+import { OldRecordRepository } from "./old-records.ts";
 import { OutboxRepository } from "./outbox.ts";
 import { QuarantineRepository } from "./quarantine.ts";
 import { OpenReviewRepository } from "./review/open-reviews.ts";
@@ -52,6 +53,7 @@ export function openManagerStore(url: string) {
     copies: new CopyRepository(client),
     incidentGroups: new IncidentGroupRepository(client),
     incidents: new IncidentRepository(client),
+    oldRecords: new OldRecordRepository(client),
     outbox: new OutboxRepository(client),
     quarantine: new QuarantineRepository(client),
     releaseApprovals: new ReleaseApprovalRepository(client),

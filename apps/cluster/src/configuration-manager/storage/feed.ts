@@ -32,7 +32,7 @@ export class ManagerFeed implements EventFeed {
   #writingAtMs: number | undefined;
   #latest = 0;
   #oldest = 1;
-  #sincePrune = 0;
+  #isPruning = false;
   /** The sources of the last events that earlier managers recorded. */
   #recordedBefore: ReadonlySet<string> = new Set();
 
@@ -156,17 +156,17 @@ export class ManagerFeed implements EventFeed {
       if (this.#remembered.length > 2 * REMEMBERED_MAX) this.#remembered = this.#remembered.slice(-REMEMBERED_MAX);
       for (const listener of this.#listeners) listener(event);
     }
-    this.#sincePrune += events.length;
-    if (this.#sincePrune >= PRUNE_EVERY) void this.#prune();
+    if (!this.#isPruning && this.#latest - this.#oldest >= KEPT_MAX + PRUNE_EVERY) void this.#prune();
   }
 
   async #prune(): Promise<void> {
-    this.#sincePrune = 0;
+    this.#isPruning = true;
     try {
       await this.#database.persistently((store) => store.feed.prune(KEPT_MAX));
       this.#oldest = Math.max(this.#oldest, this.#latest - KEPT_MAX + 1);
     } catch (error) {
       this.#log.warn({ error: error instanceof Error ? error.message : error }, "old events could not be deleted");
     }
+    this.#isPruning = false;
   }
 }
