@@ -1,5 +1,7 @@
 /** What every Prisma client here is made with: a pool, the schema that holds its tables, and transaction defaults. */
 import { PrismaPg } from "@prisma/adapter-pg";
+import { Debug } from "@prisma/client/runtime/client";
+import { Debug as AdapterDebug } from "@prisma/driver-adapter-utils";
 import { connectTimeoutMs, Pool } from "./connection.ts";
 import { schemaOf } from "./session.ts";
 
@@ -11,6 +13,14 @@ export const transactionOptions = {
   /** Not the server's default: a read that follows an advisory lock must see what the previous holder committed. */
   isolationLevel: "ReadCommitted",
 } as const;
+
+const DEBUG_ENTRIES = 100;
+const DEBUG_LOGS = [Debug("redoubt:padding"), AdapterDebug("redoubt:padding")];
+
+/** Prisma and its adapter keep their last debug entries for crash reports, with the values of up to a hundred statements. */
+export function forgetStatements(): void {
+  for (const debug of DEBUG_LOGS) for (let count = 0; count < DEBUG_ENTRIES; count++) debug("");
+}
 
 type Adapter = Pick<PrismaPg, "provider" | "adapterName" | "connect">;
 

@@ -73,15 +73,15 @@ export class IncidentGroupRepository extends Repository {
     const setting = { value: cursor.value, updatedBy: "manager", updatedAt: at };
     // As text, because Prisma is slow to check a large state, such as that of thousands of held requests.
     const rows = JSON.stringify(storableJson(saved));
-    await this.client.$transaction([
-      this.client.incidentGroup.deleteMany({ where: { id: { in: removed.map(BigInt) } } }),
-      this.client.$executeRaw`
+    await this.atomically((client) => [
+      client.incidentGroup.deleteMany({ where: { id: { in: removed.map(BigInt) } } }),
+      client.$executeRaw`
         INSERT INTO "IncidentGroup" ("id", "state", "openedAt", "closedAt")
         SELECT "id", "state", "openedAt", "closedAt" FROM jsonb_populate_recordset(NULL::"IncidentGroup", ${rows}::jsonb)
         ON CONFLICT ("id") DO UPDATE SET
           "state" = EXCLUDED."state", "openedAt" = EXCLUDED."openedAt", "closedAt" = EXCLUDED."closedAt"`,
-      this.client.alertDelivery.createMany({ data: deliveries.map(deliveryRow), skipDuplicates: true }),
-      this.client.clusterSetting.upsert({
+      client.alertDelivery.createMany({ data: deliveries.map(deliveryRow), skipDuplicates: true }),
+      client.clusterSetting.upsert({
         where: { key: cursor.key },
         create: { key: cursor.key, ...setting },
         update: setting,

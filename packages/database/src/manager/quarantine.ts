@@ -222,8 +222,7 @@ export class QuarantineRepository extends Repository {
 
   /** Requests get high severity if they were quarantined for one of these reasons, and low otherwise. */
   async setSeverities(reasons: readonly QuarantineReason[]): Promise<void> {
-    const requests = this.client.quarantinedRequest;
-    await this.client.$transaction([
+    await this.atomically(({ quarantinedRequest: requests }) => [
       requests.updateMany({ where: { severity: "low", reason: { in: [...reasons] } }, data: { severity: "high" } }),
       requests.updateMany({ where: { severity: "high", reason: { notIn: [...reasons] } }, data: { severity: "low" } }),
     ]);

@@ -37,7 +37,6 @@ export class RuleRepository extends Repository {
 
   /** Atomic and idempotent. */
   async edit({ written, removedIds, history }: RuleEdit): Promise<void> {
-    const { screeningRule, screeningRuleChange } = this.client;
     const upserts = written.map((rule) => {
       const data = {
         ...rule,
@@ -45,16 +44,16 @@ export class RuleRepository extends Repository {
         rate: nullableJson(rule.rate),
         backtest: nullableJson(rule.backtest),
       };
-      return screeningRule.upsert({ where: { id: rule.id }, create: data, update: data, select: { id: true } });
+      return { where: { id: rule.id }, create: data, update: data, select: { id: true } };
     });
     const changes = history.map((change) => ({
       ...change,
       definition: storableJson(change.definition),
       reason: change.reason === null ? null : storableText(change.reason),
     }));
-    await this.client.$transaction([
+    await this.atomically(({ screeningRule, screeningRuleChange }) => [
       screeningRule.deleteMany({ where: { id: { in: [...removedIds] } } }),
-      ...upserts,
+      ...upserts.map((upsert) => screeningRule.upsert(upsert)),
       screeningRuleChange.createMany({ data: changes, skipDuplicates: true }),
     ]);
   }

@@ -66,16 +66,16 @@ export class SubscriptionRepository extends Repository {
 
   /** Replaces the code of an unverified subscription, and withdraws the messages that still wait with an earlier one. */
   async renewCode(id: string, verificationCodeHash: string, delivery: NewDelivery): Promise<void> {
-    await this.client.$transaction([
-      this.client.alertSubscription.updateMany({
+    await this.atomically((client) => [
+      client.alertSubscription.updateMany({
         where: { id, verifiedAt: null },
         data: { verificationCodeHash, verificationFailures: 0 },
       }),
-      this.client.alertDelivery.updateMany({
+      client.alertDelivery.updateMany({
         where: { subscriptionId: id, purpose: "verification", state: { in: ["queued", "sending"] } },
         data: { state: "failed", lastReply: "replaced by a new code", claimedBy: null, claimedUntil: null },
       }),
-      this.client.alertDelivery.createMany({ data: [deliveryRow(delivery)] }),
+      client.alertDelivery.createMany({ data: [deliveryRow(delivery)] }),
     ]);
   }
 
@@ -88,12 +88,12 @@ export class SubscriptionRepository extends Repository {
 
   /** The messages so far stay on record for the former owners. */
   async setOwner(ids: readonly string[], owner: string): Promise<void> {
-    await this.client.$transaction([
-      this.client.$executeRaw`
+    await this.atomically((client) => [
+      client.$executeRaw`
         UPDATE "AlertDelivery" SET "formerOwner" = subscription."owner" FROM "AlertSubscription" AS subscription
          WHERE subscription."id" = "subscriptionId" AND subscription."id" = ANY(${[...ids]})
            AND "state" IN ('sent', 'failed') AND "formerOwner" IS NULL`,
-      this.client.alertSubscription.updateMany({ where: { id: { in: [...ids] } }, data: { owner } }),
+      client.alertSubscription.updateMany({ where: { id: { in: [...ids] } }, data: { owner } }),
     ]);
   }
 
@@ -128,9 +128,8 @@ export class SubscriptionRepository extends Repository {
    * @param address what the record shows from now on
    */
   async remove(id: string, address: string, at: Date): Promise<void> {
-    const { alertDelivery, alertSubscription } = this.client;
     const unattempted = { state: "queued", attemptLog: { equals: [] } };
-    await this.client.$transaction([
+    await this.atomically(({ alertDelivery, alertSubscription }) => [
       alertDelivery.deleteMany({ where: { subscriptionId: id, OR: [{ purpose: { not: "event" } }, unattempted] } }),
       alertDelivery.updateMany({
         where: { subscriptionId: id, state: "queued" },

@@ -19,9 +19,9 @@ export class TrafficBucketRepository extends Repository {
   /** Adds all samples or, on an error, none. */
   async add(samples: readonly TrafficSample[]): Promise<void> {
     const lengths = trafficResolutions.map(({ seconds }) => seconds);
-    await this.client.$transaction(
+    await this.atomically((client) =>
       samples.map(
-        (sample) => this.client.$executeRaw`
+        (sample) => client.$executeRaw`
           INSERT INTO "TrafficBucket" AS stored ("seconds", "at", "observedSeconds", "succeeded", "clientErrors",
                                                  "serverErrors", "attacks", "blocked", "latencies")
           SELECT length, date_bin(make_interval(secs => length), to_timestamp(${sample.at.getTime()} / 1000.0), to_timestamp(0)),

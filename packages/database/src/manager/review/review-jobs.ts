@@ -11,9 +11,9 @@ const WITH_RESULTS = { results: { orderBy: { position: "asc" } } } as const;
 export class ReviewJobRepository extends Repository {
   /** Idempotent. */
   async add(job: ReviewJob, results: readonly Pick<ReviewResult, "requestId" | "runsAs" | "outcome">[]): Promise<void> {
-    await this.client.$transaction([
-      this.client.reviewJob.createMany({ data: [{ ...job, by: storableText(job.by) }], skipDuplicates: true }),
-      this.client.reviewResult.createMany({
+    await this.atomically((client) => [
+      client.reviewJob.createMany({ data: [{ ...job, by: storableText(job.by) }], skipDuplicates: true }),
+      client.reviewResult.createMany({
         data: results.map((result, position) => ({ ...result, jobId: job.id, position })),
         skipDuplicates: true,
       }),
