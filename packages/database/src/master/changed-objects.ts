@@ -12,7 +12,7 @@ export interface ChangedSearch {
   readonly limit: number;
 }
 
-interface ChangedHead {
+export interface ChangedHead {
   readonly object: string;
   readonly slot: bigint;
 }
@@ -24,24 +24,23 @@ export async function changedObjects(
   client: PrismaClient,
   { prefix, since, after, limit }: ChangedSearch,
   appliedSlot: bigint,
+  scan?: () => Promise<ChangedHead[]>,
 ): Promise<ChangedHead[]> {
   const pattern = prefixPattern(prefix);
   if (since > 0n && appliedSlot - since <= RECENT_SLOTS_MAX) {
     const rows = await client.$queryRaw<ChangedHead[]>`
-      SELECT "object", "slot" FROM "ObjectHead"
-       WHERE "object" = ANY (ARRAY(SELECT name FROM "DecidedSlot", unnest("objects") name
-                                    WHERE "slot" > ${since}::bigint AND name LIKE ${pattern}))
-         AND "object" > ${after}
-       ORDER BY "object" LIMIT ${limit}`;
+      SELECT "object", max("slot") AS "slot" FROM "DecidedSlot", unnest("objects") "object"
+       WHERE "slot" > ${since}::bigint AND "object" LIKE ${pattern} AND "object" > ${after}
+       GROUP BY "object" ORDER BY "object" LIMIT ${limit}`;
     // Rows that were reduced or dropped no longer name their objects.
     const { reducedThrough, droppedThrough = 0n } = await readRetention(client);
     if (since >= reducedThrough && since >= droppedThrough) return rows;
   }
-  const rows = await client.$queryRaw<ChangedHead[]>`
+  if (scan) return scan();
+  return client.$queryRaw<ChangedHead[]>`
     SELECT "object", "slot" FROM "ObjectHead"
      WHERE "object" LIKE ${pattern} AND "object" > ${after} AND "slot" > ${since}::bigint
      ORDER BY "object" LIMIT ${limit}`;
-  return rows;
 }
 
 export async function countObjects(client: PrismaClient, prefix: string): Promise<number> {

@@ -8,8 +8,9 @@
  */
 import { assert } from "@redoubt/shared";
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";
+import { forgetStatements } from "../prisma-adapter.ts";
 import { textArrayLiteral } from "./array-literal.ts";
-import { type ChangedSearch, changedObjects, countObjects } from "./changed-objects.ts";
+import { type ChangedHead, type ChangedSearch, changedObjects, countObjects } from "./changed-objects.ts";
 import { emptyChainDigest, slotChainDigest } from "./chain-digest.ts";
 import { digestTables } from "./digest.ts";
 import { firstSlotNaming, searchSlots } from "./explorer.ts";
@@ -32,6 +33,7 @@ import type {
   StoredSlot,
   TimedHead,
 } from "./rows.ts";
+import { isUniqueValue } from "./rows.ts";
 import { intact, PLAIN_LENGTH, withPlainPayload } from "./stored-payload.ts";
 import {
   adoptRetention,
@@ -67,7 +69,9 @@ export class MasterStore {
   async applySlots(batch: AppliedBatch): Promise<bigint> {
     assertWellFormed(batch);
     const apply = (firstVersions: "insert" | "upsert") =>
-      this.#client.$transaction((transaction) => applyBatch(transaction, batch, firstVersions));
+      this.#client
+        .$transaction((transaction) => applyBatch(transaction, batch, firstVersions))
+        .finally(forgetStatements);
     return apply("insert").catch((error) => {
       // Only a damaged or edited database has a head before the object's first version. That must not stop all writes.
       if (String(error).includes(UNIQUE_VIOLATION)) return apply("upsert");
@@ -156,12 +160,15 @@ export class MasterStore {
     return timedHeads(this.#client, prefix, limit, afterObject);
   }
 
-  /** The marker is read first, so the list covers the slot that wrote its version. It is empty while that is too old. */
-  async changedObjects(search: ChangedSearch, marker: string, wanted: number) {
+  /**
+   * The marker is read first, so the list covers the slot that wrote its version. It is empty while that is too old.
+   * @param scan searches the heads, if they are not in this database
+   */
+  async changedObjects(search: ChangedSearch, marker: string, wanted: number, scan?: () => Promise<ChangedHead[]>) {
     const head = await this.#client.objectHead.findUnique({ where: { object: marker }, select: { number: true } });
     const slot = await this.appliedSlot();
     const markerVersion = Number(head?.number ?? 0);
-    const heads = markerVersion < wanted ? [] : await changedObjects(this.#client, search, slot);
+    const heads = markerVersion < wanted ? [] : await changedObjects(this.#client, search, slot, scan);
     const [objects, slots] = [heads.map(({ object }) => object), heads.map((each) => Number(each.slot))];
     return { markerVersion, slot: Number(slot), objects, slots };
   }
@@ -357,7 +364,7 @@ function assertWellFormed({ throughSlot, slots, heads }: AppliedBatch): void {
     assert((previousSlots ?? objects).length === objects.length, `slot ${slot} has as many previous slots as objects`);
     assert(slot > previous, `slots of a batch ascend: ${slot} follows ${previous}`);
     previous = slot;
-    const headless = objects.find((object) => (headSlots.get(object) ?? 0n) < slot);
+    const headless = objects.find((object) => (headSlots.get(object) ?? 0n) < slot && !isUniqueValue(object));
     assert(headless === undefined, `slot ${slot} names ${headless}, which has no head that new`);
   }
   assert(previous <= throughSlot, `slot ${previous} lies beyond the batch, which ends at ${throughSlot}`);

@@ -34,14 +34,16 @@ async function restore(source: string, except?: string): Promise<string> {
   return url;
 }
 
-test("a database with wide heads, and its dump, migrate to what a rebuilt master holds", {
+test("a database with wide heads and those of unique values, and its dump, migrate to what a rebuilt master holds", {
   timeout: 60_000,
 }, async () => {
   const url = await postgres.database("master");
   const rebuilt = open(url);
   await rebuilt.applySlots(batch(1n, 40n));
   const old = await restore(url, "ObjectHead");
-  for (const { object, number, epoch, requestId, slot } of batch(1n, 40n).heads)
+  const { heads } = batch(1n, 40n);
+  const unique = heads.map((head) => ({ ...head, object: `$unique/${head.object}` }));
+  for (const { object, number, epoch, requestId, slot } of [...heads, ...unique])
     await query(
       old,
       `INSERT INTO "ObjectHead" VALUES ($1, 7, $2, $3, sha256('c1'), sha256('c2'), 'verified', sha256('change'), $4, $5)`,

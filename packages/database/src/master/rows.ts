@@ -3,6 +3,12 @@
  * bigint; digests and request IDs are 32 raw bytes.
  */
 
+/**
+ * Whether an object, or every object with this prefix, is a unique value. Those have no head row (ADR 0005): they are often
+ * half of all objects, their names are random, and the console does not list them.
+ */
+export const isUniqueValue = (name: string): boolean => name.startsWith("$unique/");
+
 /** The row of one decided Paxos slot; slots with nothing worth storing have none. */
 export interface DecidedSlotRow {
   readonly slot: bigint;

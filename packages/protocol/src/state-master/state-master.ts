@@ -194,6 +194,10 @@ class StateMasterCore implements StateMaster {
     return this.#context.state.heads.get(object);
   }
 
+  get headPrefix() {
+    return this.#context.state.heads.prefix;
+  }
+
   uncheckedC1(object: string, number: number) {
     return this.#context.state.heads.uncheckedC1(object, number);
   }

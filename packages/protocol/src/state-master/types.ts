@@ -228,6 +228,8 @@ export interface StateMaster extends CheckpointedCore<StateMasterInput, StateMas
   readonly stream: Pick<DecisionStream, "chunk">;
   placement(): PlacementEntry[];
   objectHead(object: string): ObjectHead | undefined;
+  /** In the store, a head's key is this and its object's name. It changes when a snapshot is installed. */
+  readonly headPrefix: string;
   /** The C1 of the newest version, if that has this number. It may be corrupt. */
   uncheckedC1(object: string, number: number): Digest | undefined;
   outcome(requestId: RequestId): RequestOutcome;

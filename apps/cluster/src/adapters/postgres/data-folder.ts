@@ -165,8 +165,8 @@ async function initialise(path: string, programs: string, ids: UserIds, template
 async function initdb(cluster: string, passwordFile: string, programs: string, ids: UserIds): Promise<void> {
   const parameters = ["-D", cluster, "-U", databaseUser, "-A", "scram-sha-256", `--pwfile=${passwordFile}`];
   // The C locale sorts by bytes in every build, so indexes stay valid under another libc or ICU. Checksums are off by default
-  // before version 18.
-  const format = ["-E", "UTF8", "--locale=C", "--data-checksums"];
+  // before version 18. An idle instance keeps up to two segments of its log.
+  const format = ["-E", "UTF8", "--locale=C", "--data-checksums", "--wal-segsize=4"];
   await run(join(programs, "initdb"), [...parameters, ...format, "--no-instructions"], {
     ...ids,
     env: postgresEnvironment,

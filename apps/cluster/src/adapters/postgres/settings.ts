@@ -23,6 +23,9 @@ const defaults: PostgresSettings = {
   wal_recycle: "off",
   min_wal_size: "32MB",
   max_wal_size: "256MB",
+  // A checkpoint deletes the log before it, so the log holds under a minute of writes, and little when there are few.
+  checkpoint_timeout: "30s",
+  checkpoint_completion_target: 0.5,
   // Helper processes.
   max_worker_processes: 2,
   max_parallel_workers: 0,

@@ -49,6 +49,17 @@ async function killEverything(postgres: RunningPostgres): Promise<void> {
 }
 
 describe("a started instance", () => {
+  test("keeps only the write-ahead log of its last minute", { timeout: timeoutMs }, async () => {
+    const url = (await start({ dataDirectory: await temporaryDirectory() })).url("bank");
+    const logMiB = async () => (await query(url, "SELECT (sum(size) / 2 ^ 20)::int AS n FROM pg_ls_waldir()"))[0]?.n;
+    await query(url, "CREATE TABLE notes (text text)");
+    await query(url, "INSERT INTO notes SELECT repeat('a', 1000) FROM generate_series(1, 30000)");
+    expect(await logMiB()).toBeGreaterThan(24);
+    expect(await query(url, "SHOW checkpoint_timeout")).toEqual([{ checkpoint_timeout: "30s" }]);
+    await query(url, "CHECKPOINT");
+    expect(await logMiB()).toBeLessThanOrEqual(8);
+  });
+
   test("runs with full durability, as an ordinary user, and only on the loopback address", {
     timeout: timeoutMs,
   }, async () => {

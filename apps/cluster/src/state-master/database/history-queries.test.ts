@@ -27,7 +27,10 @@ beforeAll(async () => {
   const stream = { chunk: (after: number) => (after < SLOTS ? undefined : { through: after, slots: [] }) };
   sources = {
     store: database.store,
+    rows: { keysAfter: async () => [] },
+    flush: async () => undefined,
     core: {
+      headPrefix: "",
       decidedThrough: SLOTS,
       horizon: undefined,
       objectHead: () => undefined,

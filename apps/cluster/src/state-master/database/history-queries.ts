@@ -1,6 +1,6 @@
 /** A master's part in reading history: the serial order of the verified batches, and which version was newest when. */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { MasterStore, ObjectHeadRow } from "@redoubt/database";
+import { isUniqueValue, type MasterStore, type ObjectHeadRow } from "@redoubt/database";
 import { absent, type StateMaster } from "@redoubt/protocol";
 import {
   contentOf,
@@ -21,9 +21,12 @@ import {
 import { unpackPayload } from "./reduced-slots.ts";
 import { decisionsOf, rowsAfter } from "./row-fetcher.ts";
 import type { PackedSlot } from "./slot-payload.ts";
+import { type HeadSources, uniqueHeads } from "./unique-heads.ts";
 
-export interface HistorySources {
-  readonly core: Pick<StateMaster, "decidedThrough" | "horizon" | "objectHead" | "uncheckedC1" | "stream">;
+export interface HistorySources extends HeadSources {
+  readonly core: HeadSources["core"] & Pick<StateMaster, "decidedThrough" | "horizon" | "uncheckedC1" | "stream">;
+  /** Writes the queued rows, if the database is quick enough. */
+  readonly flush: () => Promise<void>;
   readonly store: MasterStore | undefined;
 }
 
@@ -100,20 +103,26 @@ export async function versionsAt(
   const unwritten = sources.core.stream.chunk(applied);
   // Slots without decisions leave no row, so the database may never reach them.
   const completeThrough = unwritten ? (unwritten.slots[0]?.slot ?? unwritten.through + 1) - 1 : applied;
-  if (completeThrough < (index === 0 ? slot - 1 : slot)) return { ...boundsOf(sources), versions: null };
+  const isBehind = Math.min(completeThrough, sources.core.decidedThrough) < (index === 0 ? slot - 1 : slot);
+  if (isBehind) return { ...boundsOf(sources), versions: null };
   if (listing) return { ...boundsOf(sources), versions: [], listing: await listObjects(sources, listing, slot) };
   const names = objects.slice(0, HISTORY_ITEMS_MAX);
   const heads = new Map((await store.headsOf(names)).map((head) => [head.object, head]));
+  const unique = new Map(names.filter(isUniqueValue).map((object) => [object, sources.core.objectHead(object)]));
+  // The walk to an older version begins at the row of the newest.
+  const newest = Math.max(0, ...[...unique.values()].map((head) => head?.slot ?? 0));
+  if (newest > applied) await sources.flush();
+  if (newest > applied && newest > (await store.appliedSlot())) return { ...boundsOf(sources), versions: null };
   const versions: Found[] = [];
   const changed = new Map<bigint, string[]>();
   for (const object of names) {
-    const head = heads.get(object);
+    const head = heads.get(object) ?? unique.get(object);
     if (!head) versions.push({ ...absent(object), slot: 0 });
-    else if (head.slot < slot) versions.push(await newestVersion(sources, head));
-    else {
-      const first = await store.firstSlotNaming(object, BigInt(slot), head.slot);
+    else if (head.slot >= slot) {
+      const first = await store.firstSlotNaming(object, BigInt(slot), BigInt(head.slot));
       changed.set(first, [...(changed.get(first) ?? []), object]);
-    }
+    } else if ("requestId" in head) versions.push(await newestVersion(sources, head));
+    else versions.push({ object, number: head.number, epoch: head.epoch, c1: head.c1, slot: head.slot });
   }
   const older: Found[] = [];
   for (const [first, named] of changed) {
@@ -130,6 +139,13 @@ async function listObjects(
   { prefix, after }: { readonly prefix: string; readonly after: string },
   slot: Slot,
 ): Promise<ObjectListing> {
+  if (isUniqueValue(prefix)) {
+    const heads = await uniqueHeads(sources, { prefix, after, limit: LISTED_OBJECTS_MAX });
+    return {
+      names: heads.map(({ object }) => object),
+      checksums: heads.map((each) => (each.slot < slot ? each.c1 : null)),
+    };
+  }
   const heads = await databaseOf(sources).listHeads(prefix, LISTED_OBJECTS_MAX, after);
   const checksums: (Digest | null)[] = [];
   for (const [object, number, writtenIn] of heads) {

@@ -1,5 +1,5 @@
 /** Answers administrators' queries to a state master from its Postgres or, where that is enough, from its core. */
-import type { MasterStore } from "@redoubt/database";
+import { isUniqueValue, type MasterStore } from "@redoubt/database";
 import type { StateMaster } from "@redoubt/protocol";
 import type { MetadataQueryMessage } from "@redoubt/shared";
 import { historyBounds, historyOrder, versionsAt } from "./history-queries.ts";
@@ -12,8 +12,9 @@ import {
   objectHistory,
   requestHistory,
 } from "./metadata-explorer.ts";
+import { countUniqueHeads, type HeadSources, uniqueHeads } from "./unique-heads.ts";
 
-export interface MasterQueryParts {
+export interface MasterQueryParts extends HeadSources {
   readonly core: StateMaster;
   readonly metadata: MasterMetadata;
   readonly store: () => MasterStore | undefined;
@@ -27,8 +28,12 @@ const NEEDS_LATEST_ROWS = new Set<MetadataQueryMessage["about"]["kind"]>(["objec
 export async function answerMasterQuery(parts: MasterQueryParts, query: MetadataQueryMessage): Promise<unknown> {
   try {
     await refuseIncomplete(parts, query.about);
-    if (NEEDS_LATEST_ROWS.has(query.about.kind)) await parts.metadata.flush();
-    return await answer(parts, query);
+    const { about } = query;
+    // It is read before the flush, so that the database has its slot.
+    const head =
+      about.kind === "object" && isUniqueValue(about.object) ? parts.core.objectHead(about.object) : undefined;
+    if (NEEDS_LATEST_ROWS.has(about.kind)) await parts.metadata.flush();
+    return await answer(parts, query, head?.slot);
   } catch (error) {
     return { error: error instanceof Error ? error.message : String(error) };
   }
@@ -53,30 +58,37 @@ async function refuseIncomplete(
 }
 
 async function answer(
-  { core, metadata, store: opened, openingTimes }: MasterQueryParts,
+  { core, rows, metadata, store: opened, openingTimes }: MasterQueryParts,
   { about }: MetadataQueryMessage,
+  uniqueHeadSlot: number | undefined,
 ): Promise<unknown> {
   const store = opened();
+  const sources = { core, rows, store, flush: () => metadata.flush() };
   if (about.kind === "placement") return openingTimes.addTo(store, core.placement()).catch(() => core.placement());
-  if (about.kind === "historyBounds") return historyBounds({ core, store }, about.time);
+  if (about.kind === "historyBounds") return historyBounds(sources, about.time);
   if (about.kind === "erasureRoots")
-    return { ...(await historyBounds({ core, store }, undefined)), roots: core.erasureRoots(about.first) };
-  if (about.kind === "historyOrder") return historyOrder({ core, store }, about.after);
-  if (about.kind === "versionsAt") return versionsAt({ core, store }, about);
+    return { ...(await historyBounds(sources, undefined)), roots: core.erasureRoots(about.first) };
+  if (about.kind === "historyOrder") return historyOrder(sources, about.after);
+  if (about.kind === "versionsAt") return versionsAt(sources, about);
   if (!store) return { error: "this master's database is unavailable" };
   if (about.kind === "objects") return objectHeads(store, about);
   if (about.kind === "changed") {
+    const scan = async () =>
+      (await uniqueHeads(sources, about)).map(({ object, slot }) => ({ object, slot: BigInt(slot) }));
     const page = await store.changedObjects(
       { ...about, since: BigInt(about.since) },
       about.marker,
       about.markerVersion,
+      isUniqueValue(about.prefix) ? scan : undefined,
     );
     if (page.markerVersion < about.markerVersion) metadata.hurry();
     return page;
   }
+  if (about.kind === "count" && isUniqueValue(about.prefix))
+    return { count: await countUniqueHeads(sources, about.prefix) };
   if (about.kind === "count") return { count: await store.countObjects(about.prefix) };
   const kept = keptBy(await store.retention());
-  if (about.kind === "object") return { ...(await objectHistory(store, about)), kept };
+  if (about.kind === "object") return { ...(await objectHistory(store, about, uniqueHeadSlot)), kept };
   if (about.kind === "request") return { steps: await requestHistory(store, about.requestId), kept };
   if (about.kind === "versions") return { ...(await findVersions(store, about.search, kept)), kept };
   const { appliedSlot, comparedAfter, ...digest } = await store.digest(BigInt(about.from ?? 0));

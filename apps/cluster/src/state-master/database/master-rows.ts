@@ -5,6 +5,7 @@
 import {
   type AppliedBatch,
   type DecidedSlotRow,
+  isUniqueValue,
   type ObjectClusterRow,
   type ObjectHeadRow,
   type PrimaryLeaseRow,
@@ -57,7 +58,8 @@ export class BatchBuilder {
     for (const row of slots) {
       const { slot, decisions, rows } = row;
       this.#slots.push(rowOf(row));
-      for (const version of rows.versions) this.#heads.set(version.object, { version, slot });
+      for (const version of rows.versions)
+        if (!isUniqueValue(version.object)) this.#heads.set(version.object, { version, slot });
       for (const decision of decisions) this.#note(slot, decision);
     }
     return this;

@@ -56,15 +56,20 @@ export interface ObjectVersions {
   readonly isCut: boolean;
 }
 
-/** An object's verified versions, newest first; only those before a given number and slot, if specified. */
+/**
+ * An object's verified versions, newest first; only those before a given number and slot, if specified.
+ * @param newest the slot of its head, if that is not in the database
+ */
 export async function objectHistory(
   store: Pick<MasterStore, "objectHistory">,
   { object, limit = HISTORY_MAX, before }: Extract<MetadataQueryMessage["about"], { kind: "object" }>,
+  newest?: number,
 ): Promise<ObjectVersions> {
   const wanted = Math.min(limit, HISTORY_MAX);
   const entries: VersionEntry[] = [];
-  let from = before && BigInt(before.slot);
-  let isOlderNamed = before !== undefined && before.number > 1;
+  const start = before?.slot ?? newest;
+  let from = start === undefined ? undefined : BigInt(start);
+  let isOlderNamed = before ? before.number > 1 : newest !== undefined;
   // Most slots hold one version of an object, but many of a hot one. Fetch a few slots first, then as many as there are
   // versions missing.
   for (let slots = SLOTS_FIRST; ; slots = wanted - entries.length) {

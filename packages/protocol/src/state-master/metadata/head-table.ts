@@ -49,7 +49,7 @@ function decode(row: Uint8Array): ObjectHead {
 
 export class HeadTable {
   readonly #rows: RowStore;
-  readonly #prefix: string;
+  readonly prefix: string;
   readonly #cacheBytes: number;
   /** The cache's two halves. When the newer one is full, it replaces the older. Null: the object has no version. */
   #newer = new Map<string, ObjectHead | null>();
@@ -60,7 +60,7 @@ export class HeadTable {
 
   constructor({ rows, prefix, cacheBytes }: TableSpace) {
     this.#rows = rows;
-    this.#prefix = prefix + TABLES.heads;
+    this.prefix = prefix + TABLES.heads;
     this.#cacheBytes = cacheBytes / 2;
     this.#names = new NameFilter(rows, prefix + TABLES.nameHashes, cacheBytes / 2);
   }
@@ -75,7 +75,7 @@ export class HeadTable {
     if (!this.#names.mayHave(object)) return undefined;
     head = this.#older.get(object);
     if (head === undefined) {
-      const row = this.#rows.get(this.#prefix + object);
+      const row = this.#rows.get(this.prefix + object);
       head = row ? decode(row) : null;
     }
     if (this.#newerBytes >= this.#cacheBytes / 2) {
@@ -90,7 +90,7 @@ export class HeadTable {
 
   /** For a scan, which must not displace the cache. A corrupt C1 is harmless there, because no value matches it. */
   uncheckedC1(object: string, number: number): Digest | undefined {
-    const row = uncheckedRow(this.#rows, this.#prefix + object);
+    const row = uncheckedRow(this.#rows, this.prefix + object);
     if (!row) return undefined;
     const reader = new ByteReader(row);
     reader.skip(DIGEST_BYTES);
@@ -109,14 +109,14 @@ export class HeadTable {
     this.#checksum.replace(before?.c2, head.c2);
     // Most new objects are not written again soon, so they do not displace others.
     if (this.#newer.has(object)) this.#newer.set(object, head);
-    this.#rows.set(this.#prefix + object, new HeadRow(head));
+    this.#rows.set(this.prefix + object, new HeadRow(head));
   }
 
   *[Symbol.iterator](): IterableIterator<[string, ObjectHead]> {
     const store = this.#rows;
     assert(store instanceof MemoryRows, "only rows in memory can be listed");
     for (const key of store.rows.keys())
-      if (key.startsWith(this.#prefix)) yield [key.slice(this.#prefix.length), decode(store.get(key) as Uint8Array)];
+      if (key.startsWith(this.prefix)) yield [key.slice(this.prefix.length), decode(store.get(key) as Uint8Array)];
   }
 
   pack(): PackedHeads {
