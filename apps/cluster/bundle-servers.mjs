@@ -5,9 +5,9 @@
  * behaves the same.
  */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, rmSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { englishZod } from "./dist/applications/zod-locales.js";
 import { engineFlags } from "./dist/engine-flags.js";
@@ -34,16 +34,18 @@ const components = {
 const urlOf = (path) =>
   `require("node:url").pathToFileURL(require("node:path").join(__dirname, ${JSON.stringify(relative(outdir, path))})).href`;
 
-/** Several megabytes of Prisma are needed only at the first query, so they stay in a separate file. */
+/** Several megabytes of Prisma are needed only at the first query, so they stay in a separate file, which no module holds on to. */
 const largeLater = {
   name: "large-later",
   setup(/** @type {import("esbuild").PluginBuild} */ { onResolve, resolve }) {
     onResolve({ filter: /\.wasm-base64\.mjs$/ }, async ({ path, importer, kind, pluginData }) => {
       if (pluginData === largeLater) return undefined;
       const found = await resolve(path, { kind, importer, resolveDir: dirname(importer), pluginData: largeLater });
-      const name = `${basename(found.path, ".mjs")}.cjs`;
-      await build({ entryPoints: [found.path], outfile: join(outdir, name), format: "cjs" });
-      return { path: `./${name}`, external: true };
+      const name = basename(found.path, ".mjs");
+      writeFileSync(join(outdir, `${name}.txt`), (await import(pathToFileURL(found.path).href)).wasm);
+      const read = `require("node:fs").readFileSync(\`\${__dirname}/${name}.txt\`, "latin1")`;
+      writeFileSync(join(outdir, `${name}.cjs`), `module.exports = { get wasm() { return ${read}; } };\n`);
+      return { path: `./${name}.cjs`, external: true };
     });
   },
 };
@@ -60,6 +62,9 @@ const bundle = (name, options) =>
     platform: "node",
     target: "node20",
     legalComments: "none",
+    // A process keeps its program's text, and one character beyond Latin-1, as in many comments, doubles the size of that.
+    minifyWhitespace: true,
+    lineLimit: 200,
     logLevel: "warning",
     // Optional native modules that are not installed, and packages that locate their own files at run time.
     external: [
@@ -83,11 +88,7 @@ await bundle("scrub-thread.cjs", { entryPoints: [join(dist, "state-replica", "sc
 await bundle("erasure-thread.cjs", { entryPoints: [join(dist, "state-replica", "erasure", "erasure-thread.js")] });
 await bundle("snapshot-thread.cjs", { entryPoints: [join(dist, "state-replica", "horizon", "snapshot-thread.js")] });
 await bundle("gather-thread.cjs", { entryPoints: [join(dist, "state-replica", "joining", "gather-thread.js")] });
-await bundle("kubernetes-client.cjs", {
-  entryPoints: [join(dist, "adapters", "kubernetes", "client.js")],
-  // Half of this library is comments.
-  minifyWhitespace: true,
-});
+await bundle("kubernetes-client.cjs", { entryPoints: [join(dist, "adapters", "kubernetes", "client.js")] });
 await bundle("otlp-export.cjs", { entryPoints: [join(dist, "adapters", "tracing", "otlp-export.js")] });
 await bundle("s3-client.cjs", {
   entryPoints: [join(dist, "adapters", "s3", "client.js")],

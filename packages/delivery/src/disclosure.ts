@@ -21,7 +21,7 @@ export function shownAddress(channel: string, address: string): string {
 
 /** For the audit log: where messages go, but not to whom. */
 export function addressHint(address: string): string {
-  const [masked] = /^[^\s/@]+(?=\/…)/.exec(withoutToken(address)) ?? [];
+  const [masked] = /^[^\s/@]+(?=\/\u2026)/.exec(withoutToken(address)) ?? [];
   if (masked !== undefined) return masked;
   return address.includes("@") ? `…${address.slice(address.lastIndexOf("@"))}` : `${address.slice(0, 3)}…`;
 }

@@ -8,7 +8,7 @@ export const SETTING_DEFAULTS = {
   scrubPeriodMs: 7 * DAY_MS,
   scrubBytesPerSecond: 4 * MIB,
   transferBytesPerSecond: 128 * MIB,
-  keepSegments: 4,
+  keepSegments: 1,
   retentionMs: undefined,
   acceptanceFaultsTolerated: 0,
   auditPercent: 2,

@@ -50,7 +50,11 @@ async function copyOf(held: HeldFiles): Promise<string> {
 }
 
 test("a store stays as it was held while it is written to, compacted and removed", async () => {
-  const open = (folder: string) => DiskStore.open({ directory: join(folder, JOURNAL, "store"), memoryBytes: 1 << 20 });
+  const open = (folder: string) =>
+    DiskStore.open({
+      directory: join(folder, JOURNAL, "store"),
+      memory: { commitBytes: 1 << 18, bufferBytes: 1 << 18 },
+    });
   const store = await open(data);
   const commit = (key: string, text: string) => {
     store.set(key, Buffer.from(text));

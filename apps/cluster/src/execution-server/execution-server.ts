@@ -27,7 +27,7 @@ import type { LoadedApplication } from "../applications/load-application.ts";
 import { PARSED_OBJECTS } from "../applications/parsing/parsed-objects.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { TLS_FILES } from "../runtime/data-layout.ts";
-import { memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
+import { executionShares, memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
 import { Driver } from "../runtime/driver.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import { firstRegulator, openComponent, secureRandom } from "../server-base/component.ts";
@@ -174,11 +174,11 @@ export async function runExecutionServer(
 const checkLimits = (limits: LimitWarnings, effect: ExecuteEffect, { reply, reads, writes }: FinishedInput): void =>
   limits.check(effect.operation, { input: effect.input, reply: reply.body, writes }, reads.length);
 
-/** Gives a quarter of the budget to the parsed objects, and returns the rest. */
+/** Gives the parsed objects their share of the budget, and returns that of the stored ones. */
 function divideMemory({ environment }: { readonly environment: ServerEnvironment }): number {
-  const budget = memoryBudgetOf(environment.settings, "executionMemoryMiB");
-  PARSED_OBJECTS.resize(budget / 4);
-  return (3 * budget) / 4;
+  const { parsedBytes, cacheBytes } = executionShares(memoryBudgetOf(environment.settings, "executionMemoryMiB"));
+  PARSED_OBJECTS.resize(parsedBytes);
+  return cacheBytes;
 }
 
 const workerProcesses = (server: ServerName, pools: ExecutionPools): { name: string; pid: number }[] =>

@@ -4,7 +4,7 @@ import { statfsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Journal } from "../adapters/journal/index.ts";
-import { DiskStore, isShortage } from "../adapters/store/disk-store.ts";
+import { DiskStore, isShortage, type StoreMemory } from "../adapters/store/disk-store.ts";
 import { STORE_FOLDER } from "../adapters/store/store-folder.ts";
 import { tryOr } from "../adapters/try-or.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
@@ -20,7 +20,7 @@ const UNWRITABLE_LOAD_MAX = 8;
 export async function openServerStore(
   server: ServerProcess,
   journal: Journal,
-  memoryBytes: number,
+  memory: StoreMemory,
 ): Promise<DiskStore> {
   const { log } = server;
   const directory = join(journal.directory, STORE_FOLDER);
@@ -28,7 +28,7 @@ export async function openServerStore(
     try {
       const store: DiskStore = await DiskStore.open({
         directory,
-        memoryBytes,
+        memory,
         onDiscarded: (reason) => log.warn({ reason }, "the store is unreadable, and is rebuilt from the journal"),
         onDamaged: ({ message: reason }) => {
           log.fatal({ reason }, "the store is damaged; this server restarts to rebuild it from the journal");
@@ -36,7 +36,7 @@ export async function openServerStore(
         },
         onUnwritable: (reason) => {
           log.error({ reason }, "the store cannot be written; this server restarts when the disk has space");
-          void restartWithSpace(server, store, memoryBytes);
+          void restartWithSpace(server, store, 2 * (memory.bufferBytes + memory.commitBytes));
         },
       });
       server.onStop(() => store.close());

@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { collectGarbage, collectWhenIdle } from "./tidy.ts";
+import { collectGarbage } from "../runtime/collect-garbage.ts";
+import { collectWhenIdle } from "./tidy.ts";
 
 afterEach(() => void vi.useRealTimers());
 

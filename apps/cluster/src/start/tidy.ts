@@ -5,6 +5,7 @@
  * server would count as down.
  */
 import { busyShareSinceLast } from "../runtime/busy-share.ts";
+import { collectGarbage } from "../runtime/collect-garbage.ts";
 import { inStep } from "../runtime/in-step.ts";
 import { watchSpareCpu } from "../runtime/spare-cpu.ts";
 
@@ -52,18 +53,4 @@ export function collectWhenIdle(parts: TidyParts = ofThisProcess()): () => void 
       tidyBytes = allocatedBytes();
     });
   }, POLL_MS);
-}
-
-/** The only collection that also shrinks the heap is the inspector's. A session within the process opens no port. */
-export async function collectGarbage(): Promise<void> {
-  if (!process.features.inspector) return;
-  const { Session } = process.getBuiltinModule("node:inspector/promises");
-  const session = new Session();
-  session.connect();
-  try {
-    await session.post("HeapProfiler.collectGarbage");
-  } finally {
-    // Disconnect outside the inspector's own callback.
-    setImmediate(() => session.disconnect());
-  }
 }

@@ -80,7 +80,11 @@ async function start(self: string) {
     onFailure: (error) => expect.unreachable(error.message),
   });
   const [onDamaged, onWritten, onReplayed] = [vi.fn(), vi.fn(), vi.fn()];
-  const store = await DiskStore.open({ directory: storeOf(self), memoryBytes: 2 ** 21, onDamaged });
+  const store = await DiskStore.open({
+    directory: storeOf(self),
+    memory: { commitBytes: 2 ** 19, bufferBytes: 2 ** 19 },
+    onDamaged,
+  });
   const file = new StateFile(journal, store, pino({ enabled: false }), onWritten);
   const storage = { rows: store, cacheBytes: 4_096, snapshot: () => file.snapshot() };
   const window = { keptSlotsMax: 2, truncateSlots: 2, markRecords: 2, streamSlotsMax: 2 };

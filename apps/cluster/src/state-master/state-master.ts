@@ -22,7 +22,7 @@ import { type Journal, JournalDamagedError } from "../adapters/journal/index.ts"
 import type { ServerEnvironment } from "../env.ts";
 import type { CheckpointOptions } from "../runtime/checkpoints/checkpoints.ts";
 import { JournalCutter } from "../runtime/checkpoints/journal-cutter.ts";
-import { memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
+import { masterShares, memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
 import { JOURNAL_MARKERS } from "../runtime/data-layout.ts";
 import { Driver } from "../runtime/driver.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
@@ -48,8 +48,6 @@ import { CHECKPOINT_OWNER, StateFile } from "./state-file.ts";
 
 /** Records between commits of the store, unless many rows change. */
 const CHECKPOINT_RECORDS = 2_000;
-/** The share of the memory budget that caches heads. The store gets the rest. */
-const CACHE_SHARE = 1 / 4;
 const HAND_OVER_MS = 300;
 
 type MasterDriver = Driver<StateMasterInput, StateMasterEffect>;
@@ -138,7 +136,7 @@ async function run(basis: ComponentBasis): Promise<void> {
   server.onStop(() => database.stop());
   server.onStop(() => driver.stop());
   server.log.info({ ...(await driver.start()), ...core.status() }, "journal replayed");
-  const queries = { core, metadata, store: database.store, openingTimes: new OpeningTimes() };
+  const queries = { core, rows: storage.rows, metadata, store: database.store, openingTimes: new OpeningTimes() };
   rebuild = new Rebuild(core, metadata, server);
   await server.open({
     onMessage: (from, message) => {
@@ -198,9 +196,9 @@ function livenessHandlers(
 
 async function openStorage({ server }: ComponentBasis) {
   const { log } = server;
-  const memoryBytes = memoryBudgetOf(server.environment.settings, "masterMemoryMiB");
+  const shares = masterShares(memoryBudgetOf(server.environment.settings, "masterMemoryMiB"));
   const journal = await openServerJournal(server, { mayBeCut: true });
-  const store = await openServerStore(server, journal, memoryBytes * (1 - CACHE_SHARE));
+  const store = await openServerStore(server, journal, shares.store);
   const cutter = new JournalCutter(journal, log);
   const file = new StateFile(journal, store, log, (through) => cutter.replaced(through));
   server.onStop(() => file.close());
@@ -213,7 +211,7 @@ async function openStorage({ server }: ComponentBasis) {
     onSaved: (saved) => log.debug(saved, "checkpoint"),
     onFailure: (error) => log.warn({ error: error.message }, "a checkpoint could not be written"),
   };
-  const storage = { rows: store, cacheBytes: memoryBytes * CACHE_SHARE, snapshot: () => file.snapshot() };
+  const storage = { rows: store, cacheBytes: shares.cacheBytes, snapshot: () => file.snapshot() };
   return { journal, storage, cutter, checkpoints };
 }
 

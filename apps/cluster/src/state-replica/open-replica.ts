@@ -26,7 +26,7 @@ import type { Journal } from "../adapters/journal/index.ts";
 import type { DiskStore } from "../adapters/store/disk-store.ts";
 import { storeBytes } from "../adapters/store/store-folder.ts";
 import { applicationPorts } from "../applications/application-port.ts";
-import { memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
+import { memoryBudgetOf, replicaShares } from "../runtime/configuration/memory-budgets.ts";
 import { Driver } from "../runtime/driver.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { HealthPart } from "../runtime/server-process.ts";
@@ -88,14 +88,13 @@ const deriving =
       done(input);
     });
 
-/** A quarter of the memory budget caches hot objects, a sixteenth filters their names, and the store has the rest. */
 async function openCore(
   { server, settings, applications, hasher }: ComponentBasis,
   journal: Journal,
   onTested: (input: AcceptanceTestedInput) => void,
 ) {
-  const memoryBytes = memoryBudgetOf(server.environment.settings, "replicaMemoryMiB");
-  const store = await openServerStore(server, journal, (11 * memoryBytes) / 16);
+  const shares = replicaShares(memoryBudgetOf(server.environment.settings, "replicaMemoryMiB"));
+  const store = await openServerStore(server, journal, shares.store);
   const testing = createAcceptanceTesting(
     applications,
     onTested,
@@ -117,7 +116,7 @@ async function openCore(
       trafficRegulator: firstRegulator(settings),
       hostsAcceptanceTests: settings.profile === "optimized",
       journalIdentity: randomBytes(16).toString("hex"),
-      memory: { ...DEFAULT_MEMORY, headBytesMax: memoryBytes / 4, filterBytes: memoryBytes / 16 },
+      memory: { ...DEFAULT_MEMORY, ...shares.caches },
       keepsEverything: true,
       ...readScrubSettings(server.environment.settings),
     },

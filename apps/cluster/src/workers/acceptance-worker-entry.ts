@@ -15,6 +15,7 @@ import {
   prepareAcceptance,
   useNativeSha256,
 } from "@redoubt/application/internal";
+import { collectGarbage } from "../runtime/collect-garbage.ts";
 import { SourcePlaces } from "./source-places.ts";
 import { type PostedTest, type PostedTests, storedRecordOf } from "./test-messages/posted-tests.ts";
 import { ReceivedVersions } from "./test-messages/thread-versions.ts";
@@ -31,6 +32,11 @@ export interface AcceptanceReady {
   /** The thread's folder in /proc. */
   readonly thread: string | undefined;
 }
+
+/** V8 collects only on allocation, so a thread would keep the heap of its busiest moment. */
+const COLLECT_WHEN_IDLE_MS = 30_000;
+/** Less growth is not worth a collection. */
+const GROWN_BYTES = 16 * 1024 * 1024;
 
 useNativeSha256((text) => hash("sha256", text, "hex"));
 const { directory, contract, progress } = workerData as AcceptanceWorkerData;
@@ -67,9 +73,17 @@ function judgeEach(tests: readonly PostedTest[]): AcceptanceOutcome[] {
   });
 }
 
-parentPort?.on("message", ({ versions, tests }: PostedTests) =>
-  parentPort?.postMessage(received.with(versions, () => judgeEach(tests))),
-);
+let tidyBytes = process.memoryUsage().heapTotal;
+const idle = setTimeout(async () => {
+  if (process.memoryUsage().heapTotal < tidyBytes + GROWN_BYTES) return;
+  await collectGarbage();
+  tidyBytes = process.memoryUsage().heapTotal;
+}, COLLECT_WHEN_IDLE_MS);
+
+parentPort?.on("message", ({ versions, tests }: PostedTests) => {
+  parentPort?.postMessage(received.with(versions, () => judgeEach(tests)));
+  idle.refresh();
+});
 parentPort?.postMessage({ thread: ownThread() } satisfies AcceptanceReady);
 
 /** The kernel's id of this thread; undefined if unavailable. */

@@ -1,12 +1,15 @@
 /**
- * A Bloom filter of fixed size over the objects' names, so that an object that does not exist seldom costs a read. A full
- * filter only costs those reads. It is rebuilt from a log of hashes, whose keys begin with `prefix`.
+ * A Bloom filter over the objects' names, so that an object that does not exist seldom costs a read. It grows with their
+ * number up to `bytes`, and a full filter only costs those reads. It is built from a log of hashes, whose keys begin with `prefix`.
  */
 import { BloomFilter } from "./bloom-filter.ts";
 import { PagedLog } from "./paged-log.ts";
 import type { RowStore } from "./row-store.ts";
 
 const HASH_BYTES = 4;
+const WORDS_MIN = 1_024;
+/** At one name to a word, about one in 500 absent names passes. */
+const GROWTH = 4;
 
 /** MurmurHash3's finalizer. */
 export function mix(value: number): number {
@@ -23,7 +26,8 @@ export function hashOf(name: string): number {
 }
 
 export class NameFilter {
-  readonly #filter: BloomFilter;
+  #filter = new BloomFilter(0);
+  readonly #wordsMax: number;
   readonly #log: PagedLog;
   readonly #entry = new Uint8Array(HASH_BYTES);
   readonly #view = new DataView(this.#entry.buffer);
@@ -31,8 +35,9 @@ export class NameFilter {
   size = 0;
 
   constructor(rows: RowStore, prefix: string, bytes: number) {
-    this.#filter = new BloomFilter(Math.ceil(bytes / Int32Array.BYTES_PER_ELEMENT));
+    this.#wordsMax = Math.ceil(bytes / Int32Array.BYTES_PER_ELEMENT);
     this.#log = new PagedLog(rows, prefix, HASH_BYTES);
+    this.load(0);
   }
 
   mayHave(name: string): boolean {
@@ -45,6 +50,7 @@ export class NameFilter {
     this.#view.setInt32(0, hash);
     this.#log.append(this.size, this.#entry);
     this.#place(hash);
+    if (this.size > this.#filter.wordCount && this.#filter.wordCount < this.#wordsMax) this.load(this.size);
   }
 
   #wordOf(hash: number): number {
@@ -56,7 +62,10 @@ export class NameFilter {
     this.size += 1;
   }
 
+  /** Builds the filter from the first `size` names of the log. */
   load(size: number): void {
+    this.#filter = new BloomFilter(Math.min(this.#wordsMax, Math.max(WORDS_MIN, GROWTH * size)));
+    this.size = 0;
     while (this.size < size) {
       const { buffer, byteOffset, length } = this.#log.from(this.size);
       const view = new DataView(buffer, byteOffset, length);

@@ -7,7 +7,7 @@ export const NULL_CELL = "\\N";
  * Spreadsheets evaluate a cell with such a prefix as a formula, even if quoted; this includes the full-width forms.
  * Apostrophes in front are matched too, so that escaping can be undone.
  */
-const NEEDS_ESCAPE = /^'*(?:[^\S\t\r]*[=+\-@\t\r＝＋－＠]|\\N$)/;
+const NEEDS_ESCAPE = /^'*(?:[^\S\t\r]*[=+\-@\t\r\uff1d\uff0b\uff0d\uff20]|\\N$)/;
 
 /** Text that a spreadsheet would evaluate gets an apostrophe in front. */
 export const escapeCell = (text: string): string => (NEEDS_ESCAPE.test(text) ? `'${text}` : text);

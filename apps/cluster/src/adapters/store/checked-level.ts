@@ -23,13 +23,6 @@ const AS_BYTES = { keyEncoding: "utf8", valueEncoding: "buffer", fillCache: fals
 /** A scan reads several rows of each block. */
 const SCANNED = { ...AS_BYTES, fillCache: true } as const;
 const BLOCK_CACHE_BYTES = 256 * 1024;
-/** The default, because a `put` copies any options that it is given. The binding takes text as well as bytes. */
-const AS_GIVEN = {
-  name: "as-given",
-  format: "buffer",
-  encode: (value: unknown) => value as Buffer,
-  decode: (value: Buffer) => value,
-} as const;
 /** Characters of a key. Keys are object names or digests behind a short prefix. */
 const KEY_MAX = 4_096;
 /** Rows that are encoded in one turn of the event loop. */
@@ -45,6 +38,17 @@ export type Entry = readonly [key: string, row: Buffer];
 export type Changes = ReadonlyMap<string, Row | null>;
 type Level = ClassicLevel<string, Uint8Array | string>;
 export type LevelSnapshot = ReturnType<Level["snapshot"]>;
+
+/**
+ * The binding's side of a chained batch. The public methods close a batch once it is written, but its bytes are freed only
+ * by a full garbage collection, which does not count them. These let one batch serve every write.
+ */
+interface NativeBatch {
+  _put(key: string, value: Uint8Array | string): void;
+  _del(key: string): void;
+  _clear(): void;
+  _write(options: object): Promise<void>;
+}
 
 /** zlib returns 0 for an empty buffer that has no memory, and its starting value for any other empty one. */
 const checksumOf = (key: string, row: Uint8Array): string =>
@@ -69,22 +73,22 @@ export function causeOf(error: unknown): string {
 
 export class CheckedLevel {
   readonly #level: Level;
+  readonly #batch: NativeBatch;
   #writes: number;
 
   private constructor(level: Level, writes: number) {
     this.#level = level;
+    this.#batch = level.batch() as unknown as NativeBatch;
     this.#writes = writes;
   }
 
   /**
    * Reads make LevelDB merge each flushed write buffer into the files that it overlaps, which for random keys is most of
    * them. Large buffers keep that rare.
-   * @param memoryBytes for the two write buffers
    */
-  static async open(directory: string, memoryBytes: number): Promise<CheckedLevel> {
+  static async open(directory: string, bufferBytes: number): Promise<CheckedLevel> {
     const level = new ClassicLevel<string, Uint8Array | string>(directory, {
-      valueEncoding: AS_GIVEN,
-      writeBufferSize: Math.ceil(memoryBytes / 2),
+      writeBufferSize: Math.ceil(bufferBytes),
       maxFileSize: 8 * 1024 * 1024,
       cacheSize: BLOCK_CACHE_BYTES,
       blockSize: 2_048,
@@ -125,20 +129,25 @@ export class CheckedLevel {
 
   /** Atomic, and not synced. One call at a time. */
   async write(changes: Changes): Promise<void> {
-    const batch = this.#level.batch();
+    const batch = this.#batch;
+    batch._clear();
     let count = 0;
     for (const [key, row] of changes) {
       if (key.length > KEY_MAX) throw new RangeError(`a key has ${key.length} characters, more than ${KEY_MAX}`);
-      if (row === null) batch.del(ROW + key).del(CHECKSUM + key);
+      if (row === null) for (const range of [ROW, CHECKSUM]) batch._del(range + key);
       else {
         const bytes = bytesOfRow(row);
-        batch.put(ROW + key, bytes).put(CHECKSUM + key, checksumOf(key, bytes));
+        batch._put(ROW + key, bytes);
+        batch._put(CHECKSUM + key, checksumOf(key, bytes));
       }
       if (++count % ROWS_PER_TURN === 0) await nextTurn();
     }
-    if (this.#writes === 0) batch.put(FORMAT.key, FORMAT.value);
-    batch.del(WRITE + this.#writes).put(WRITE + ++this.#writes, "");
-    await batch.write();
+    if (this.#writes === 0) batch._put(FORMAT.key, FORMAT.value);
+    batch._del(WRITE + this.#writes);
+    batch._put(WRITE + ++this.#writes, "");
+    // The binding would crash the process.
+    if (this.#level.status !== "open") throw new Error("the store is closed");
+    await batch._write({});
   }
 
   snapshot(): LevelSnapshot {

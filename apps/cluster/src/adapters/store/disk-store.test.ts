@@ -23,7 +23,7 @@ let directory: string;
 let store: DiskStore;
 
 const open = async () => {
-  store = await DiskStore.open({ directory, memoryBytes: 4 * 1024 * 1024 });
+  store = await DiskStore.open({ directory, memory: { commitBytes: 2 ** 20, bufferBytes: 2 ** 20 } });
 };
 const reopen = () => store.close().then(open);
 const text = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString();

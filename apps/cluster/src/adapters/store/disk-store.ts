@@ -23,10 +23,17 @@ const SHORTAGE = /No space left|quota exceeded|File too large|Too many open file
 
 export const isShortage = (error: unknown): boolean => SHORTAGE.test(causeOf(error));
 
+/** A store may hold two of each, because one fills while the other is written. */
+export interface StoreMemory {
+  /** The changed rows of one commit. */
+  readonly commitBytes: number;
+  /** The engine's write buffer. */
+  readonly bufferBytes: number;
+}
+
 export interface StoreOptions {
   readonly directory: string;
-  /** For uncommitted rows and the engine's buffers together. */
-  readonly memoryBytes: number;
+  readonly memory: StoreMemory;
   /** The store could not be opened, and starts empty. */
   readonly onDiscarded?: (reason: string) => void;
   /** Called before the error is thrown. The files have been removed, and the owner must start again. */
@@ -84,7 +91,7 @@ export class DiskStore implements RowStore {
 
   /** The size of the uncommitted rows. At 1 they should be committed. */
   get load(): number {
-    return this.#changedBytes / commitBytesOf(this.#options.memoryBytes);
+    return this.#changedBytes / Math.min(COMMIT_BYTES_MAX, this.#options.memory.commitBytes);
   }
 
   get isWritable(): boolean {
@@ -304,8 +311,5 @@ export class DiskStore implements RowStore {
   }
 }
 
-/** One commit collects while another is written. */
-const commitBytesOf = (memoryBytes: number): number => Math.min(COMMIT_BYTES_MAX, memoryBytes / 4);
-
-const openLevel = ({ directory, memoryBytes }: StoreOptions): Promise<CheckedLevel> =>
-  CheckedLevel.open(directory, memoryBytes - 2 * commitBytesOf(memoryBytes));
+const openLevel = ({ directory, memory }: StoreOptions): Promise<CheckedLevel> =>
+  CheckedLevel.open(directory, memory.bufferBytes);

@@ -11,7 +11,7 @@ const IN_TEXT = [
   /(\$(?:unique|count)\/[^/\s]{1,200}\/)([0-9a-f]{40})\b/g,
   /\b(exact-|learned-)([0-9a-f]{16})\b/g,
   /\b(payload:)([0-9a-f]{64})\b/g,
-  /^(reply )([0-9a-f]{16})(?=…)/g,
+  /^(reply )([0-9a-f]{16})(?=\u2026)/g,
 ];
 const HEX_DIGITS = /[0-9a-f]{16}/;
 const LEADING_HASH = /^[0-9a-f]{16}(?:[0-9a-f]{48})?\b/;

@@ -1,5 +1,9 @@
-/** The memory that each kind of server may spend on stored data, whatever the size of that data. */
+/**
+ * The memory that each kind of server may spend on stored data, whatever the size of that data. A budget includes the
+ * garbage for which the heap leaves room beside each cached object.
+ */
 import type { ServerComponent } from "@redoubt/shared";
+import { HEAP_GROWTH } from "../../engine-flags.ts";
 import { UsageError } from "../command-errors.ts";
 
 /** The defaults, by the name of the setting. */
@@ -21,6 +25,23 @@ export function memoryBudgetOf(settings: Readonly<Record<string, string | undefi
     throw new UsageError(`--setting ${name}: a whole number from ${MIB_MIN} to ${MIB_MAX} expected`);
   return mebibytes * 1024 * 1024;
 }
+
+/** Sixteenths of a budget: as they are for native memory, and as the live objects that fit in them for the heap. */
+const native = (budget: number, sixteenths: number): number => (budget * sixteenths) / 16;
+const onHeap = (budget: number, sixteenths: number): number => native(budget, sixteenths) / HEAP_GROWTH;
+
+/** The core also caches index pages, in half as much again as it has for heads. */
+export const replicaShares = (budget: number) => ({
+  caches: { headBytesMax: onHeap(budget, 4), filterBytes: native(budget, 1) },
+  store: { commitBytes: onHeap(budget, 4) / 2, bufferBytes: native(budget, 5) / 2 },
+});
+
+export const masterShares = (budget: number) => ({
+  cacheBytes: onHeap(budget, 6),
+  store: { commitBytes: onHeap(budget, 5) / 2, bufferBytes: native(budget, 5) / 2 },
+});
+
+export const executionShares = (budget: number) => ({ cacheBytes: onHeap(budget, 10), parsedBytes: onHeap(budget, 6) });
 
 export const BUDGET_USES: Readonly<
   Record<MemoryBudget, { readonly purpose: string; readonly components: readonly ServerComponent[] }>

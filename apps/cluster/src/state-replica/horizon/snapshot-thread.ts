@@ -8,7 +8,7 @@ import { createHasher } from "../../runtime/hasher.ts";
 import { SpareCpu } from "../../runtime/spare-cpu.ts";
 import { toStretch } from "../scrub/stretches.ts";
 
-const SCRATCH_MEMORY_BYTES = 24 * 1024 * 1024;
+const SCRATCH_MEMORY = { commitBytes: 6 * 1024 * 1024, bufferBytes: 6 * 1024 * 1024 };
 const FILTER_BYTES = 8 * 1024 * 1024;
 
 export interface BuildOrder {
@@ -53,7 +53,7 @@ async function build({ plan, extent }: BuildOrder, rows: DiskStore): Promise<Bui
 }
 
 async function run(order: BuildOrder): Promise<BuildResult> {
-  const rows = await DiskStore.open({ directory: order.scratch, memoryBytes: SCRATCH_MEMORY_BYTES });
+  const rows = await DiskStore.open({ directory: order.scratch, memory: SCRATCH_MEMORY });
   try {
     await rows.clear();
     return await build(order, rows);

@@ -23,6 +23,7 @@ import { type JournalExtent, openJournal } from "../../adapters/journal/index.ts
 import { DiskStore, isShortage } from "../../adapters/store/disk-store.ts";
 import { STORE_FOLDER } from "../../adapters/store/store-folder.ts";
 import { createApplicationPort } from "../../applications/application-port.ts";
+import { replicaShares } from "../../runtime/configuration/memory-budgets.ts";
 import { Driver } from "../../runtime/driver.ts";
 import { createHasher } from "../../runtime/hasher.ts";
 import { recordCodec } from "../../runtime/record-codec.ts";
@@ -72,7 +73,8 @@ function fail(error: unknown): never {
 }
 
 async function open(order: GatherOrder, send: (effect: SendEffect) => void) {
-  const { folder, missing, memoryBytes } = order;
+  const { folder, missing } = order;
+  const shares = replicaShares(order.memoryBytes);
   const { contract, digest } = order.confidential;
   const hasher = createHasher();
   const log = pino({ level: "silent" });
@@ -80,10 +82,10 @@ async function open(order: GatherOrder, send: (effect: SendEffect) => void) {
   const journal = await openJournal({ directory: folder, ...order.retention, onShortage, onFailure: fail });
   const store = await DiskStore.open({
     directory: join(folder, STORE_FOLDER),
-    memoryBytes: (11 * memoryBytes) / 16,
+    memory: shares.store,
     onUnwritable: (reason) => fail(new Error(reason)),
   });
-  const memory = { ...DEFAULT_MEMORY, headBytesMax: memoryBytes / 4, filterBytes: memoryBytes / 16 };
+  const memory = { ...DEFAULT_MEMORY, ...shares.caches };
   const core = createStateReplica(
     { hasher, rows: store, application: createApplicationPort({ contract, hash: digest }, hasher) },
     { ...order.configuration, ...gathererSettings(missing), memory },

@@ -109,7 +109,10 @@ test.each<[string, (own: string) => void]>([
 /** A real journal and store, with a core that only notes what it replays. */
 async function replicaIn(directory: string, steps: string[]) {
   const journal = await openJournal({ directory, segmentBytes: 4_096 });
-  const store = await DiskStore.open({ directory: join(directory, "store"), memoryBytes: 1 << 22 });
+  const store = await DiskStore.open({
+    directory: join(directory, "store"),
+    memory: { commitBytes: 1 << 20, bufferBytes: 1 << 20 },
+  });
   const replayed: unknown[] = [];
   const replayMore = async ({ payloads }: ReplayedBatch) =>
     void replayed.push(...payloads.map((each) => each && recordCodec.decode(each)));

@@ -14,8 +14,8 @@ export interface ParsedObject {
 /** Throws a SyntaxError if the bytes are not JSON. */
 export type ParseObject = (object: string, bytes: string) => ParsedObject;
 
-/** Estimated heap of the parsed objects that one process or test thread keeps. An execution server keeps a quarter of `executionMemoryMiB`. @limit Execution */
-const PARSED_BYTES_MAX = 32 * 1024 * 1024;
+/** Estimated heap of the parsed objects that one process or test thread keeps. An execution server keeps a share of `executionMemoryMiB`. @limit Execution */
+const PARSED_BYTES_MAX = 16 * 1024 * 1024;
 /** A larger object is parsed on every use, so that it does not evict many small ones. */
 const LENGTH_MAX = 64 * 1024;
 

@@ -167,6 +167,7 @@ function verify(
   if (batch.records.some(mayAffectErasure)) replica.stream.lastDeletionSlot = slot.slot;
   store.verify(batch);
   replica.reports.decided(digest);
+  for (const { record } of batch.entries) replica.accesses.verified(record.ticket.body);
   for (const { cluster } of batch.summary.links) consequences.clusters.add(cluster);
 }
 

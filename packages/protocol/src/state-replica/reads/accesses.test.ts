@@ -157,6 +157,14 @@ describe("the log of a ticket", () => {
     expect(logs.of({ ...body, regulatorEpoch: body.regulatorEpoch + 1 })).toBeUndefined();
   });
 
+  it("ends when its change is verified, unless an access was denied", () => {
+    const [logs, denied] = [new AccessLogs(), { ...body, attempt: 2 }];
+    logs.add(nodeHasher, body, start, [access("a")]);
+    logs.add(nodeHasher, denied, start, [access("a"), { ...access("b"), granted: false }]);
+    for (const each of [body, denied]) logs.verified(each);
+    expect([logs.of(body), logs.of(denied)?.accesses.length]).toEqual([undefined, 2]);
+  });
+
   it("is evicted, oldest first, when there are too many", () => {
     const logs = new AccessLogs();
     for (let attempt = 1; attempt <= 9_000; attempt++) logs.add(nodeHasher, { ...body, attempt }, start, [access("a")]);

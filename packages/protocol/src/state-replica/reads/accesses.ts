@@ -64,9 +64,19 @@ export class AccessLogs {
   #trim(newest: OpenLog): void {
     for (const [key, log] of this.#byTicket) {
       if ((this.#count <= ACCESSES_MAX && this.#byTicket.size <= TICKETS_MAX) || log === newest) return;
-      this.#byTicket.delete(key);
-      this.#count -= log.accesses.length;
+      this.#forget(key);
     }
+  }
+
+  /** Only a denied access could still matter, to an audit. */
+  verified(body: TicketName): void {
+    const key = keyOf(body);
+    if (this.#byTicket.get(key)?.accesses.every(({ granted }) => granted)) this.#forget(key);
+  }
+
+  #forget(key: string): void {
+    this.#count -= this.#byTicket.get(key)?.accesses.length ?? 0;
+    this.#byTicket.delete(key);
   }
 
   /** The log of this ticket; undefined when nothing was fetched under it, or the log is lost. */

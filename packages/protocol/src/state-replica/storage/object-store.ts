@@ -145,8 +145,8 @@ export class ObjectStore {
     assert(stored.number === verified + 1, `version ${stored.number} of ${object} follows version ${verified} (I5)`);
     const head = new Head(stored, extendC2(this.#hasher, before?.c2 ?? ZERO_DIGEST, stored.c1, verdict), record);
     this.#verified.replace(before, head);
-    // A cached object is always admitted, so no older version stays.
-    if (this.#heads.admits(object)) this.#heads.set(object, head, head.length);
+    // A cached object is always admitted, so no older version stays. Most new objects are not read soon.
+    if (before && this.#heads.admits(object)) this.#heads.set(object, head, head.length);
     return before?.stored;
   }
 

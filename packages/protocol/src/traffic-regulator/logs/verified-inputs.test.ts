@@ -18,3 +18,12 @@ test("a backtest gets none of the cluster's own requests, also not from a checkp
     expect([...inputs.from(0)]).toMatchObject([{ clientId: "shop" }]);
   }
 });
+
+test("a long input is read, saved and erased like a short one", () => {
+  const inputs = new VerifiedInputs();
+  const texts = ["{}", JSON.stringify({ note: "Grüße 🙂".repeat(1_000) }), "[]"];
+  for (const inputText of texts) inputs.add({ ...records[3], inputText } as AdmittedRecord);
+  inputs.erase(({ inputText }) => inputText === "{}");
+  for (const kept of [[...inputs.from(0)], inputs.export()])
+    expect(kept.map(({ inputText }) => inputText)).toEqual(texts.slice(1));
+});

@@ -1,5 +1,5 @@
 /** The inputs of the most recent verified requests, for backtests. L2 itself keeps only replies. */
-import { isSystemPrincipal, type LoggedInput } from "@redoubt/shared";
+import { fromUtf8, isSystemPrincipal, type LoggedInput, utf8 } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import type { AdmittedRecord } from "../types.ts";
 
@@ -10,9 +10,17 @@ const BACKTEST_CHARACTERS_MAX = 32 * 1024 * 1024;
 /** Checkpoints are frequent, so they hold only the newest inputs. */
 const SAVED_MAX = 2_000;
 const SAVED_CHARACTERS_MAX = 512 * 1024;
+/** A longer text is kept outside the heap, which would add room for garbage in proportion to it. */
+const ON_HEAP_CHARACTERS_MAX = 4_096;
+
+interface Kept {
+  readonly input: LoggedInput;
+  readonly characters: number;
+  readonly longText?: Uint8Array;
+}
 
 export class VerifiedInputs {
-  readonly #ring: (LoggedInput | undefined)[] = [];
+  readonly #ring: (Kept | undefined)[] = [];
   #first = 0;
   #end = 0;
   #characters = 0;
@@ -33,12 +41,16 @@ export class VerifiedInputs {
 
   /** Leaves out the cluster's own requests, which no rule sees. */
   #push(input: LoggedInput): void {
-    const { operation, clientId } = input;
+    const { operation, clientId, inputText } = input;
     if (operation.startsWith("$") || operation === GENESIS_OPERATION || isSystemPrincipal(clientId)) return;
-    this.#characters += input.inputText.length;
+    const characters = inputText.length;
+    this.#characters += characters;
     while (this.#end - this.#first >= BACKTEST_REQUESTS_MAX || this.#characters > BACKTEST_CHARACTERS_MAX)
       this.#dropOldest();
-    this.#ring[this.#end++ % BACKTEST_REQUESTS_MAX] = input;
+    this.#ring[this.#end++ % BACKTEST_REQUESTS_MAX] =
+      characters > ON_HEAP_CHARACTERS_MAX
+        ? { input: { ...input, inputText: "" }, characters, longText: utf8(inputText) }
+        : { input, characters };
   }
 
   /** The others close up toward the end, so a backtest that is reading them may see some twice. */
@@ -50,23 +62,26 @@ export class VerifiedInputs {
   }
 
   #dropOldest(): void {
-    this.#characters -= this.#at(this.#first).inputText.length;
+    this.#characters -= this.#at(this.#first).characters;
     this.#ring[this.#first++ % BACKTEST_REQUESTS_MAX] = undefined;
   }
 
-  #at(position: number): LoggedInput {
-    return this.#ring[position % BACKTEST_REQUESTS_MAX] as LoggedInput;
+  #at(position: number): Kept {
+    return this.#ring[position % BACKTEST_REQUESTS_MAX] as Kept;
   }
 
   /** Oldest first. */
   *from(position: number): Iterable<LoggedInput> {
-    for (let next = Math.max(position, this.#first); next < this.#end; next++) yield this.#at(next);
+    for (let next = Math.max(position, this.#first); next < this.#end; next++) {
+      const { input, longText } = this.#at(next);
+      yield longText ? { ...input, inputText: fromUtf8(longText) } : input;
+    }
   }
 
   export(): LoggedInput[] {
     let start = this.#end;
     for (let characters = 0; start > Math.max(this.#first, this.#end - SAVED_MAX); start--) {
-      characters += this.#at(start - 1).inputText.length;
+      characters += this.#at(start - 1).characters;
       if (characters > SAVED_CHARACTERS_MAX) break;
     }
     return [...this.from(start)];

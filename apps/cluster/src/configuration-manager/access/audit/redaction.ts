@@ -16,7 +16,7 @@ const HIDDEN: Readonly<Record<string, readonly string[]>> = {
   "senders.setSms": ["url", "body"],
   "silences.add": [],
 };
-const ADDRESS = /^(https?:\/\/\S+|("[^"]+"|[^\s…]+)@\S+|\+\d+)$/i;
+const ADDRESS = /^(https?:\/\/\S+|("[^"]+"|[^\s\u2026]+)@\S+|\+\d+)$/i;
 
 export const entriesText = (count: number): string => (count === 1 ? "1 entry" : `${count} entries`);
 
