@@ -82,6 +82,13 @@ export function digestTicket(hasher: Hasher, body: TicketBody): Digest {
   return hashWritten(hasher, writeRequest(new ByteWriter(512).text("batched-ticket").digest(terms), body));
 }
 
+/**
+ * Proves to a member that a batch comes from the execution server of its tickets, whoever delivers it. Only that server and
+ * the member know the member's HMACs of the tickets.
+ */
+export const sealBatch = (hasher: Hasher, batch: Batch, digest: Digest, member: string): Digest =>
+  digestText(hasher, "seal", digest + batch.map(({ ticket }) => ticket.entries[member]).join());
+
 /** Makes a ticket with an HMAC for every member that it names. `keyOf` gives a member's key. */
 export function issueTicket(hasher: Hasher, body: TicketBody, keyOf: (member: string) => string): Ticket {
   const digest = digestTicket(hasher, body);

@@ -195,9 +195,10 @@ export class ServerProcess {
 
   /** One message that goes to several peers in a row is encoded once. */
   #send(to: ServerName, message: WireMessage): void {
-    // Each member gets a batch with its own HMACs only.
-    if (this.#lastSent?.message !== message || message.kind === "change")
-      this.#lastSent = { message, frame: encodeMessage(message, message.kind === "change" ? to : undefined) };
+    // Each member gets only its own HMACs of a ticket.
+    const hasTickets = message.kind === "change" || message.kind === "fetch" || message.kind === "shadowResult";
+    if (this.#lastSent?.message !== message || hasTickets)
+      this.#lastSent = { message, frame: encodeMessage(message, hasTickets ? to : undefined) };
     this.sendFrame(to, this.#lastSent.frame);
   }
 

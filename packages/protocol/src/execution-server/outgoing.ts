@@ -4,6 +4,7 @@
  */
 import {
   type Batch,
+  type ChangeMessage,
   type ChangeRecord,
   type Digest,
   type Epoch,
@@ -15,7 +16,7 @@ import {
 } from "@redoubt/shared";
 import { AdaptiveTimeout, changeWeight } from "../adaptive-timeout.ts";
 import { put, send } from "../core.ts";
-import { digestEvidence } from "../digests.ts";
+import { digestEvidence, sealBatch } from "../digests.ts";
 import type { Engine, Step } from "./engine.ts";
 
 const RETRY_MS = 200;
@@ -37,6 +38,7 @@ const EVIDENCE_MAX = 256;
 
 export interface SentBatch {
   readonly batch: Batch;
+  readonly message: ChangeMessage;
   /** For the adaptive timeout. */
   readonly weight: number;
   resentAt: number;
@@ -75,8 +77,12 @@ export class Outgoing {
     const { body } = batch[0].ticket;
     const members = membersOf(body);
     const weight = batch.reduce((sum, record) => sum + changeWeight(record), 0);
+    const { hasher } = engine.dependencies;
+    const seals = body.readOnly ? undefined : members.map((member) => sealBatch(hasher, batch, digest, member));
+    const message = { kind: "change", batch, seals } as const;
     const sent = {
       batch,
+      message,
       weight,
       digest,
       epoch: epochOf(body),
@@ -89,7 +95,6 @@ export class Outgoing {
     this.#byDigest.set(digest, sent);
     this.#weight += weight;
     this.#entries += batch.length;
-    const message = { kind: "change", batch } as const;
     for (const member of members) {
       put(step, send("state-replica", member, message));
       const changes = this.#byMember.get(member) ?? new Map();
@@ -157,7 +162,7 @@ export class Outgoing {
     const sent = this.#byDigest.get(digest);
     if (!sent || step.now - sent.sentAt < this.#retryMs || step.now - sent.resentAt < RESEND_AGAIN_MS) return;
     sent.resentAt = step.now;
-    for (const member of sent.waiting) put(step, send("state-replica", member, { kind: "change", batch: sent.batch }));
+    for (const member of sent.waiting) put(step, send("state-replica", member, sent.message));
   }
 
   /** A member asks for everything from a serial on. */
@@ -167,7 +172,7 @@ export class Outgoing {
     let count = 0;
     for (const sent of this.#byMember.get(member)?.values() ?? []) {
       if (sent.epoch !== epoch || sent.batch[0].serial < fromSerial) continue;
-      put(step, send("state-replica", member, { kind: "change", batch: sent.batch }));
+      put(step, send("state-replica", member, sent.message));
       count += entriesOf(sent.batch);
       if (count >= RESEND_MAX) break;
     }
@@ -202,7 +207,7 @@ export class Outgoing {
       for (const sent of changes.values()) {
         if (step.now - sent.sentAt < this.#retryMs || count >= RETRIES_PER_MEMBER) break;
         count += entriesOf(sent.batch);
-        put(step, send("state-replica", member, { kind: "change", batch: sent.batch }));
+        put(step, send("state-replica", member, sent.message));
       }
     }
     this.#retryAt = this.#byDigest.size > 0 ? step.now + this.#retryMs : undefined;

@@ -304,7 +304,7 @@ type Handler<Kind extends ToStateReplica["kind"]> = (
 ) => void;
 
 const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
-  change: (replica, step, from, message) => receiveChange(replica, step, from, message.batch),
+  change: receiveChange,
   fetch: receiveFetch,
   evidence: (replica, step, from, message) => {
     replica.evidence.keep(from, message);
@@ -324,7 +324,7 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   reported: (replica, step, from, message) => replica.reports.known(message.digests, step.now, from),
   damageNoted: (replica, _step, _from, { through }) => replica.damage.noted(through),
   fetchChanges: sendChanges,
-  changes: (replica, step, from, message) => receiveChanges(replica, step, from, message.batches),
+  changes: receiveChanges,
   parents: (replica, _step, from, message) => replica.scrub.repairs.offerParents(from, message),
   takeSnapshot: (replica, step, from, { slot, forJoin, erasures = 0 }) =>
     forJoin

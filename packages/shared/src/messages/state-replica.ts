@@ -31,6 +31,8 @@ export type FetchMessage = {
 export type ChangeMessage = {
   readonly kind: "change";
   readonly batch: Batch;
+  /** For a write batch, one for each member in the terms' order. With them, members can relay it to each other. */
+  readonly seals?: readonly Digest[] | undefined;
 };
 /** Ed25519 over SHA-256 of the listed change digests: evidence for disputes (docs/internals/protocol.md §3). */
 export type EvidenceMessage = {
@@ -110,6 +112,8 @@ export type PromiseMessage = {
   readonly kind: "promise";
   readonly epoch: Epoch;
   readonly clusters: readonly ClusterRange[];
+  /** The settlement waits for more copies of these batches. */
+  readonly relay?: readonly Digest[];
 };
 export type FenceMessage = {
   readonly kind: "fence";
@@ -145,6 +149,8 @@ export type ParentsMessage = {
 export type ChangesMessage = {
   readonly kind: "changes";
   readonly batches: readonly Batch[];
+  /** The execution server's seal for the receiver, if a single pending batch is relayed. */
+  readonly seal?: Digest | undefined;
 };
 
 /** Acceptance test server → member (basic): the record and the stored versions it read. */

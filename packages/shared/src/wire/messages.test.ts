@@ -143,8 +143,8 @@ function expectTotal(frame: Uint8Array): void {
 
 /** The encoding of the messages above. Servers that speak the same protocol version must agree on it. */
 const released = [
-  "change 02483daee6d8bedc",
-  "changes 3dd6328a105a4e7b",
+  "change b75ff13ab12b78e5",
+  "changes 3a9b26d5d5c13586",
   "shadowResult 5c0bd769ec5bfbaa",
   "fetch a5a1e5a30d589ea3",
   "evidence b913a93f90feb02f",
@@ -276,4 +276,13 @@ describe("names that mean something to JavaScript", () => {
     for (const kind of ["__proto__", "constructor", "toString"]) expect(hasLayout(kind)).toBe(false);
     expect(encodeLaidOut({ kind: "constructor" } as unknown as AnyMessage)).toBeUndefined();
   });
+});
+
+it("a member gets the seals of all members, but no other member's HMAC", () => {
+  const sentTo = (message: AnyMessage) => decodeLaidOut(encodeLaidOut(message, "nobody") as Uint8Array);
+  const seal = record.ticket.body.seed;
+  expect(sentTo({ kind: "change", batch: [record], seals: [seal] })).toMatchObject({ seals: [seal] });
+  expect(sentTo({ kind: "changes", batches: [[stored]], seal })).toMatchObject({ seal });
+  const fetch = sentTo({ kind: "fetch", fetch: "f", ticket, input: "{}", objects: [], at: [] });
+  expect(fetch.kind === "fetch" && fetch.ticket.entries).toEqual({});
 });

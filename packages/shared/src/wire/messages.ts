@@ -20,7 +20,7 @@ import type { AnyMessage } from "../messages/table.ts";
 import type { Answer, AnswerMessage, ExecutionFailedMessage } from "../messages/traffic-regulator.ts";
 import type { Draft } from "../result.ts";
 import { readSentBatch, readStoredBatch, writeSentBatch, writeStoredBatch } from "./batches.ts";
-import { readDigest, readFlag, readReference, readRequestId, readText, writeReference } from "./fields.ts";
+import { MEMBERS_MAX, readDigest, readFlag, readReference, readRequestId, readText, writeReference } from "./fields.ts";
 import {
   readEntries,
   readRequest,
@@ -66,8 +66,15 @@ function readVerdict(reader: ByteReader): Verdict {
 
 const change: Layout<ChangeMessage> = {
   tag: 1,
-  write: (writer, { batch }, receiver) => writeSentBatch(writer, batch, receiver),
-  read: (reader) => ({ kind: "change", batch: readSentBatch(reader) }),
+  write: (writer, { batch, seals }, receiver) => {
+    writeSentBatch(writer, batch, receiver);
+    writeOptional(writer, seals, (each) => writer.list(each, (seal) => writer.digest(seal)));
+  },
+  read: (reader) => ({
+    kind: "change",
+    batch: readSentBatch(reader),
+    seals: readOptional(reader, () => reader.list(() => readDigest(reader), MEMBERS_MAX)),
+  }),
 };
 
 const shadowResult: Layout<ShadowResultMessage> = {
@@ -86,14 +93,21 @@ const FETCHED_BATCHES_MAX = 256;
 
 const changes: Layout<ChangesMessage> = {
   tag: 9,
-  write: (writer, { batches }) => void writer.list(batches, (batch) => writeStoredBatch(writer, batch)),
-  read: (reader) => ({ kind: "changes", batches: reader.list(() => readStoredBatch(reader), FETCHED_BATCHES_MAX) }),
+  write: (writer, { batches, seal }) => {
+    writer.list(batches, (batch) => writeStoredBatch(writer, batch));
+    writeOptional(writer, seal, (each) => writer.digest(each));
+  },
+  read: (reader) => ({
+    kind: "changes",
+    batches: reader.list(() => readStoredBatch(reader), FETCHED_BATCHES_MAX),
+    seal: readOptional(reader, () => readDigest(reader)),
+  }),
 };
 
 const fetch: Layout<FetchMessage> = {
   tag: 3,
-  write: (writer, message) => {
-    writeTicket(writer.text(message.fetch), message.ticket);
+  write: (writer, message, receiver) => {
+    writeTicket(writer.text(message.fetch), message.ticket, receiver);
     writer.text(message.input).list(message.objects, (object) => writer.text(object));
     writer.list(message.at, (reference) => writeReference(writer, reference));
   },

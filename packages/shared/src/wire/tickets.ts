@@ -106,8 +106,9 @@ export function readEntries(reader: ByteReader): Ticket["entries"] {
   return entries;
 }
 
-export function writeTicket(writer: ByteWriter, ticket: Ticket): void {
-  writeEntries(writeRequest(writeTerms(writer, ticket.body), ticket.body), ticket);
+/** A member gets only its own HMAC, because it could forge a seal with those of another. */
+export function writeTicket(writer: ByteWriter, ticket: Ticket, receiver?: ServerName): void {
+  writeEntries(writeRequest(writeTerms(writer, ticket.body), ticket.body), ticket, receiver);
 }
 
 export const readTicket = (reader: ByteReader): Ticket => ({

@@ -6,6 +6,7 @@
 import {
   assert,
   type ClusterRange,
+  type Digest,
   type Epoch,
   type ObjectClusterNumber,
   type PromisedMessage,
@@ -38,6 +39,9 @@ interface Round {
   failed: readonly ServerName[];
   readonly pages: PromisedPages;
   askedAt: number;
+  /** The batches that too few members hold to keep them, and too few lack to abort them, and when to have them relayed. */
+  undecided: readonly Digest[];
+  relayAt: number;
   /** Something changed since the last classification. */
   isDirty: boolean;
   /** Set while verifications are paused. */
@@ -50,6 +54,10 @@ const ABORTED_NAMES_MAX = 2048;
 
 /** How long to wait for verifications in flight. After that, only the slot check of `settle` protects them. */
 const DRAIN_MS = 1000;
+
+/** By then, a regulator that knows what it has released has told the masters. */
+const RELAY_AFTER_MS = 800;
+const RELAYED_MAX = 64;
 
 export class SettlementDriver {
   readonly #context: MasterContext;
@@ -118,6 +126,8 @@ export class SettlementDriver {
       failed: [],
       pages: new PromisedPages(),
       askedAt: Number.NEGATIVE_INFINITY,
+      undecided: [],
+      relayAt: this.#context.now + RELAY_AFTER_MS,
       isDirty: true,
       heldSince: undefined,
       proposedAt: Number.NEGATIVE_INFINITY,
@@ -166,9 +176,12 @@ export class SettlementDriver {
     if (this.#context.now < round.askedAt + MASTER_TIMES.promiseResendMs) return;
     round.askedAt = this.#context.now;
     const { terms, clusters } = round.open;
+    const isLate = round.undecided.length > 0 && round.askedAt >= round.relayAt;
+    if (isLate) round.relayAt = round.askedAt + MASTER_TIMES.commandResendMs;
+    const relay = isLate && { relay: round.undecided.slice(0, RELAYED_MAX) };
     for (const member of round.members) {
-      if (round.lists.has(member) || round.faulty.has(member)) continue;
-      this.#context.send("state-replica", member, { kind: "promise", epoch: terms.epoch, clusters });
+      if ((round.lists.has(member) && !isLate) || round.faulty.has(member)) continue;
+      this.#context.send("state-replica", member, { kind: "promise", epoch: terms.epoch, clusters, ...relay });
     }
   }
 
@@ -178,6 +191,7 @@ export class SettlementDriver {
     if (!round.isDirty && round.heldSince === undefined) return;
     round.isDirty = false;
     const settlement = this.#classify(round);
+    round.undecided = settlement.kind === "wait" ? settlement.undecided : [];
     if (settlement.kind === "wait") {
       round.heldSince = undefined;
       return;

@@ -6,6 +6,7 @@ import {
   type Batch,
   type BatchSummary,
   type ChainLink,
+  type ChangeMessage,
   LIMITS,
   type ObjectClusterNumber,
   type RequestId,
@@ -61,8 +62,10 @@ export const viewOf = (replica: Replica): AdmissionView => {
 type Waiting = Pick<HeldChange, "from" | "batch" | "examined" | "records">;
 
 /** A `change` from an execution server. */
-export const receiveChange = (replica: Replica, step: Step, from: ServerName, batch: Batch): void =>
+export function receiveChange(replica: Replica, step: Step, from: ServerName, { batch, seals }: ChangeMessage): void {
+  if (seals) replica.evidence.seals.set(batch, seals);
   judgeAll(replica, step, [{ from, batch, examined: undefined }]);
+}
 
 /** Retries the changes that were waiting for these keys. */
 export const wake = (replica: Replica, step: Step, keys: readonly string[]): void =>

@@ -3,7 +3,14 @@
  * with batches refused because their ticket already has one. The replica does not verify signatures. The regulator
  * does, and receives with each digest the summary that ties it to a ticket.
  */
-import { type BatchSummary, type Digest, type EvidenceMessage, type ServerName, trimOldest } from "@redoubt/shared";
+import {
+  type Batch,
+  type BatchSummary,
+  type Digest,
+  type EvidenceMessage,
+  type ServerName,
+  trimOldest,
+} from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import type { DigestedSummary } from "../../digests.ts";
 import type { Replica, Step } from "../context.ts";
@@ -22,6 +29,8 @@ interface Kept {
 }
 
 export class Evidence {
+  /** See `relays.ts`. */
+  readonly seals = new WeakMap<Batch, readonly Digest[] | undefined>();
   readonly #bySender = new Map<ServerName, Kept[]>();
 
   keep(from: ServerName, message: EvidenceMessage): void {

@@ -16,6 +16,7 @@ import { areValidRanges, eachCluster, inRanges } from "../../ranges.ts";
 import { journal, type Replica, type Step } from "../context.ts";
 import { reportsIdentity } from "../recovery/state-transfer.ts";
 import type { StoredBatch } from "../storage/stored-batch.ts";
+import { relay } from "./relays.ts";
 
 const WAITING_MAX = 8;
 const PROMISED_BYTES_MAX = 1_000_000;
@@ -52,6 +53,7 @@ function answerPromise(replica: Replica, step: Step, from: ServerName, message: 
     journal(replica, step, { kind: "promise", epoch, clusters }, "synced");
     applyPromise(replica, message);
   }
+  for (const digest of message.relay ?? []) relay(replica, step, digest);
   const undecided = replica.store.undecidedTouching((cluster) => inRanges(clusters, cluster));
   const { appliedThrough } = replica.stream;
   const content = { kind: "promised", epoch, clusters, appliedThrough, ...reportsIdentity(replica) } as const;

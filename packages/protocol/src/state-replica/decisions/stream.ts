@@ -4,8 +4,8 @@
  * later slots, are requested from the other replicas one at a time.
  */
 import {
+  type ChangesMessage,
   assert,
-  type Batch,
   type Digest,
   type FollowMessage,
   type RequestId,
@@ -33,6 +33,7 @@ import {
 } from "./fetched-changes.ts";
 import { answerPromises } from "./promises.ts";
 import { deadSurvivors } from "./superseded.ts";
+import { adoptRelayed } from "./relays.ts";
 
 /** Slots queued while waiting. Later ones are requested again. */
 const SLOTS_MAX = 4_096;
@@ -233,8 +234,14 @@ export function retryFetch(replica: Replica, step: Step): void {
 }
 
 /** Another member's answer to `fetchChanges`. */
-export function receiveChanges(replica: Replica, step: Step, from: ServerName, batches: readonly Batch[]): void {
+export function receiveChanges(
+  replica: Replica,
+  step: Step,
+  from: ServerName,
+  { batches, seal }: ChangesMessage,
+): void {
   const { stream } = replica;
+  if (seal && batches[0]) adoptRelayed(replica, step, batches[0], seal);
   replica.scrub.offer(replica, step, batches);
   if (stream.wanted.size === 0 || !keepWanted(replica, step, batches)) return;
   // This member has the changes, so continue with it immediately.

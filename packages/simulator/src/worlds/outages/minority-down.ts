@@ -210,6 +210,32 @@ function withDenyingReplica(plan: WorldPlan, events: readonly FaultEvent[]): Wor
   };
 }
 
+/**
+ * A host fails with a replica, the regulator and the execution servers, which have sent their last batches to only one of the
+ * other replicas. The regulator has had no time to suspend the shortcut.
+ */
+function lostHost(plan: WorldPlan): WorldPlan {
+  const random = seededRandom(plan.seed).fork("lost host");
+  const replicas = names("state-replica", 3);
+  const [lost = "", starved = ""] = [0, 1].map((offset) => replicas[(plan.seed + offset) % 3]);
+  const executionServers = names("execution-server", USUAL.executionServers);
+  const fail = (stage: Stage): void => {
+    const mend = stage.cut(executionServers.map((server) => [server, starved]));
+    stage.crash(lost, END_MS, "power-cut");
+    stage.later(random.between(100, 250), () => {
+      stage.takeOver("killed");
+      for (const server of executionServers) stage.crash(server, 50, "power-cut");
+      stage.later(20, mend);
+    });
+  };
+  return {
+    ...honest(plan, [script(random.between(700, 900), fail)]),
+    shape: { ...plan.shape, ...USUAL, faultsTolerated: 1, replicas: 3, regulators: 2 },
+    clients: namedClients("honest", 8, 30).map((client) => ({ ...client, thinkMs: 60 })),
+    safetyPhaseMs: 12_000,
+  };
+}
+
 const calmly =
   (meanwhile: Meanwhile) =>
   (plan: WorldPlan): WorldPlan =>
@@ -217,6 +243,7 @@ const calmly =
 
 export const MINORITY_WORLDS = {
   "denied-releases": deniedReleases,
+  "lost-host": lostHost,
   "minority-down": calmly({}),
   "minority-down-failovers": calmly({ failsOver: true }),
   "minority-down-joins": calmly({ joins: true }),
