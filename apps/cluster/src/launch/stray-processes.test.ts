@@ -1,6 +1,6 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
-import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, openSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { useScratch } from "../adapters/testing/scratch.test-support.ts";
@@ -14,16 +14,17 @@ function folder(...path: string[]): string {
   return join(scratch.path, ...path);
 }
 
-async function started(options: { env?: Record<string, string>; cwd?: string }, program = "/bin/cat") {
+async function started(options: SpawnOptions, program = "/bin/cat") {
   const child = spawn(program, { detached: true, ...options });
   onTestFinished(() => void child.kill());
   await once(child, "spawn");
   return child;
 }
 
-function agentOf(data: string): Promise<ChildProcess> {
+function agentOf(data: string, log: number | "pipe" = "pipe"): Promise<ChildProcess> {
   const node = { cluster: "one", node: "node-1", server: "node-1", address: "127.0.0.1", port: 1, incarnation: "1" };
   return started({
+    stdio: ["pipe", log, "pipe"],
     env: writeServerEnvironment({ ...node, component: "node-agent", data, settings: {}, logLevel: "info" }),
   });
 }
@@ -37,7 +38,8 @@ test.each([
   copyFileSync("/bin/cat", join(scratch.path, "postgres"));
   const postgres = await started({ cwd: database }, join(scratch.path, "postgres"));
   writeFileSync(join(database, "postmaster.pid"), `${postgres.pid}\n`);
-  const strays = [await agentOf(data), await agentOf(join(scratch.path, "link")), postgres];
+  const separated = await agentOf(folder("copy"), openSync(join(folder("data", "logs"), "node-1.log"), "a"));
+  const strays = [separated, await agentOf(data), await agentOf(join(scratch.path, "link")), postgres];
   const shell = await started({ cwd: database, env: { REDOUBT_DATA: data } });
   const others = [await agentOf(folder("data-2")), shell];
   await end(data);

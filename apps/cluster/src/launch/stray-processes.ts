@@ -1,20 +1,29 @@
 /** Finds the processes of a data folder by asking the kernel, because a process can outlive its record. */
 import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { type ProcessRecord, readProcessIdentity } from "../adapters/supervisor/index.ts";
 import { tryOr } from "../adapters/try-or.ts";
 import { readServerEnvironment } from "../env.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
+
+function isSameFile(one: string, other: string): boolean {
+  const [first, second] = [one, other].map((path) => statSync(path, { throwIfNoEntry: false }));
+  return first !== undefined && first.dev === second?.dev && first.ino === second.ino;
+}
 
 /** The same path may name another folder in a container. */
-function isSameFolder(pid: number, path: string, own: string): boolean {
-  const [theirs, ours] = [statSync(`/proc/${pid}/root${realpathSync(path)}`), statSync(own)];
-  return theirs.dev === ours.dev && theirs.ino === ours.ino;
-}
+const isSameFolder = (pid: number, path: string, own: string): boolean =>
+  isSameFile(`/proc/${pid}/root${realpathSync(path)}`, own);
 
 /** Throws for a process that is not a server or an agent. */
 function serverOf(pid: number, data: string): string | undefined {
   const variables = readFileSync(`/proc/${pid}/environ`, "utf8").split("\0");
-  const environment = readServerEnvironment(Object.fromEntries(variables.map((each) => each.split(/=(.*)/s, 2))));
-  return isSameFolder(pid, environment.data, data) ? environment.server : undefined;
+  const { server, data: folder } = readServerEnvironment(
+    Object.fromEntries(variables.map((each) => each.split(/=(.*)/s, 2))),
+  );
+  // A separated server sees only a copy of the folder, but writes to its log.
+  const isLogging = isSameFile(`/proc/${pid}/fd/1`, join(dataLayout(data).logs, `${server}.log`));
+  return isLogging || isSameFolder(pid, folder, data) ? server : undefined;
 }
 
 /** PostgreSQL works in its own data directory, and names its first process there. */
