@@ -85,6 +85,7 @@ const sharingFullParts = [
   { name: "external-databases", minutes: 15, e2e: "storage/external-databases" },
   { name: "files", minutes: 10, e2e: "files" },
   { name: "invariants", minutes: 15, e2e: "storage/invariants" },
+  { name: "local-indexes", minutes: 10, e2e: "storage/local-indexes" },
   { name: "retention", minutes: 20, e2e: "storage/retention" },
   { name: "stores", minutes: 20, e2e: "storage/stores", aliases: ["wipe"] },
   { name: "stored-backups", minutes: 20, e2e: "stored" },

@@ -48,7 +48,7 @@ export { storedOutput } from "./engine/execution/stored-output.ts";
 export { decideOperation } from "./engine/failures/decide-operation.ts";
 export { judgeStored } from "./engine/failures/judge-stored.ts";
 export { runTrusted } from "./engine/failures/trusted-run.ts";
-export { IndexAudit, type IndexDifference } from "./engine/indexes/index-audit.ts";
+export { IndexAudit } from "./engine/indexes/index-audit.ts";
 export { declaredName, partsOf, storedEntry } from "./engine/indexes/stored-names.ts";
 export { ConfidentialFields, ConfidentialIndex } from "./engine/privacy/confidential-index.ts";
 export { type ConfidentialOwners, type FindConfidential, namedObjects } from "./engine/privacy/confidentiality.ts";
@@ -66,7 +66,7 @@ export type { AcceptanceOutcome, AcceptanceRecord, Violation } from "./engine/re
 export { recordOfStored, type StoredRecord } from "./engine/records/stored-record.ts";
 export { upgradeProblems, valueNow } from "./engine/records/upgrades.ts";
 export { type RepairInput, repairWriteOf } from "./engine/requests/repair-operation.ts";
-export { localPrefixesOf } from "./engine/indexes/local-index.ts";
+export { definitionOf, localPrefixesOf } from "./engine/indexes/local-index.ts";
 export { StoredData } from "./engine/requests/stored-data.ts";
 export { correlationOf, evaluateAccess, evaluateHome } from "./engine/scope/access.ts";
 export { namedData } from "./engine/scope/named-data.ts";
@@ -91,4 +91,4 @@ export { carryProblem, compareContracts, storedProblems, unknownFields } from ".
 export * from "./compiler/versions/index-change.ts";
 export { type PastName, pastNames } from "./compiler/versions/past-names.ts";
 export { lostProtections, openings, openingsOfAbandoned } from "./compiler/versions/protections.ts";
-export { pinnedReadsOf } from "./engine/scope/pinned-results.ts";
+export { needsPin, pinnedReadsOf } from "./engine/scope/pinned-results.ts";

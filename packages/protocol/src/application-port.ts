@@ -6,6 +6,7 @@
 import type {
   DerivedRead,
   Failure,
+  IndexFinding,
   LoggedAccess,
   ObjectClusterNumber,
   RequestId,
@@ -73,6 +74,16 @@ export interface IndexedRow {
   readonly record: string | null;
 }
 
+/** Compares an index with the objects. A sign of -1 takes back what was counted. All but `result` throw if a page is malformed. */
+export interface IndexAuditPort {
+  countRow(key: string, row: IndexedRow, sign: 1 | -1): void;
+  countPage(page: string, value: unknown, sign: 1 | -1): void;
+  /** These check the present tree, and count nothing. */
+  findRow(pages: IndexPages, key: string, row: IndexedRow): void;
+  findPage(pages: IndexPages, page: string): void;
+  result(): IndexFinding;
+}
+
 /** An index that each replica keeps itself (ADR 0059). */
 export interface LocalIndexPort {
   /** Name prefixes, which a row's key follows. */
@@ -80,6 +91,8 @@ export interface LocalIndexPort {
   readonly records: string | undefined;
   /** Entries that are already as they should be stay. Throws if a page is malformed. */
   update(pages: IndexPages, key: string, before: IndexedRow, after: IndexedRow): void;
+  readonly title: string;
+  audit(salt: string): IndexAuditPort;
   /** Whether the index is damaged if this page is asked for and does not exist. */
   mustExist(page: string): boolean;
   heapBytesOf(value: unknown): number;

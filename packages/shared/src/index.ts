@@ -53,6 +53,7 @@ export * from "./messages/load.ts";
 export * from "./messages/log-filter.ts";
 export * from "./messages/operations-report.ts";
 export * from "./messages/paxos.ts";
+export * from "./messages/index-audits.ts";
 export * from "./messages/reads.ts";
 export * from "./messages/regulator-queries.ts";
 export * from "./messages/retention.ts";

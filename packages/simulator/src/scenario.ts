@@ -192,6 +192,8 @@ export function runSeed(
     const observation = world.observation();
     history = describe(observation);
     violations.push(...checkWorld(plan, observation));
+    if (world.counts.indexesFound && !plan.damagesIndexes)
+      violations.push({ invariant: "bystander", detail: "a replica reported an intact index as damaged" });
   } catch (error) {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     violations.push({ invariant: "I11", detail });

@@ -36,6 +36,8 @@ export interface WorldPlan {
   readonly starvedMs?: readonly [number, number];
   /** Whether so many processes lie in shadow runs that an innocent client may be blocked (ADR 0004). */
   readonly mayFrame?: boolean;
+  /** A script makes pages of local indexes wrong. */
+  readonly damagesIndexes?: boolean;
   /** Misbehaviours that the health monitor notices: their processes are started again when everything is healed. */
   readonly noticed: ReadonlySet<string>;
   readonly faultyReplicas: ReadonlySet<ServerName>;

@@ -97,7 +97,7 @@ export class World {
       regulator: () => this.#failover.primary,
       send: (to, receiver, message) => this.#transmit(MANAGER, "configuration-manager", to, receiver, message),
       replace: (server, after, started) => this.#replace(server, after, started),
-      versionChosen: () => this.#count("versionsChosen"),
+      count,
       fact: (fact) => {
         this.#count(`fact:${fact.kind}`);
         this.#watches.reported(fact, this.time.now);
@@ -280,6 +280,7 @@ export class World {
   #send(from: Host, effect: SendEffect): void {
     for (const message of this.#intruders.bend(from.server, effect.to, effect.message)) {
       if (message.kind === "gap") this.#count("gapReports");
+      else if (message.kind === "damage") this.#manager.countDamage(from.server, message.events);
       else if (message.kind === "snapshotBytes") this.#count("snapshotRangesSent");
       this.#transmit(from.server, from.component, effect.to, effect.component, message);
     }

@@ -52,6 +52,9 @@ export function serverMessagesOf(
       case "changesDescription":
         state.takeChanges(received);
         return;
+      case "indexAudited":
+        state.audits.answer(received.query, received);
+        return;
       case "historyRecords":
         state.history.answer(received.query, received.history);
         return;

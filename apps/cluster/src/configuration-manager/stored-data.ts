@@ -79,6 +79,7 @@ export function storedDataOf(
     removed,
   });
   const verifications = new Verifications({
+    state,
     history,
     applications,
     bundles: layout.applications,

@@ -92,3 +92,11 @@ test.each([1, 2, 3, 7, 8])("each of %i rewritten batches has a proof, which hold
     expect(proven).toEqual([true, false, false]);
   }
 });
+
+test("an erased read keeps no result of its queries", () => {
+  const [record] = batchOf("read");
+  const ticket = { ...record.ticket, body: { ...record.ticket.body, pin: { results: '["Ada"]', reads: [] } } };
+  const pinned: Batch = [{ ...record, ticket, writes: [] }];
+  const hasResult = (batch: Batch): boolean => Buffer.from(encodeBatch(batch)).includes("Ada");
+  expect([hasResult(pinned), hasResult(erase(pinned))]).toEqual([true, false]);
+});

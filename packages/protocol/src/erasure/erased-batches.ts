@@ -33,8 +33,10 @@ function eraseEntry(hasher: Hasher, record: ChangeRecord, edit: EntryEdit, at: n
       : write,
   );
   if (!edit.requestId || isErased(record.reply)) return { ...record, writes };
+  // The results of a read's queries can hold values, as in a cursor.
+  const { pin: _pin, ...unpinned } = ticket.body;
   // They would confirm a guess of the input. The digest of a change from before batches needs them.
-  const body = isLegacy(record) ? ticket.body : { ...ticket.body, inputDigest: ZERO_DIGEST, seed: ZERO_DIGEST };
+  const body = isLegacy(record) ? ticket.body : { ...unpinned, inputDigest: ZERO_DIGEST, seed: ZERO_DIGEST };
   const input = erasureMarker({ at, digest: ZERO_DIGEST });
   const reply = erasureMarker({ at, digest: digestReply(hasher, record.reply) });
   return { ...record, ticket: { ...ticket, body }, input, reply, writes };

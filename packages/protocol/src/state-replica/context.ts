@@ -24,6 +24,7 @@ import type { DerivedReads } from "./reads/derived-reads.ts";
 import type { WaitingFetches } from "./reads/fetches.ts";
 import type { Transfer } from "./recovery/state-transfer.ts";
 import type { DamageReports } from "./scrub/damage-reports.ts";
+import type { IndexAudits } from "./scrub/index-audits.ts";
 import type { Scrub } from "./scrub/scrub.ts";
 import type { ReadConfirmations } from "./storage/confirmations.ts";
 import type { RecordReads } from "./storage/record-reads.ts";
@@ -74,6 +75,7 @@ export interface Replica {
   readonly stream: StreamState;
   readonly transfer: Transfer;
   readonly scrub: Scrub;
+  readonly audits: IndexAudits;
   readonly horizon: HorizonKeeper;
   readonly erasures: Erasures;
   readonly files: SnapshotFiles;

@@ -4,27 +4,23 @@
  * masters' decisions. It trusts the masters, the regulator and the manager. It never trusts an execution server, and
  * trusts another replica only for data that matches a digest. See docs/internals/protocol.md §3–§5.
  */
-import type { ServerName, Slot, ToStateReplica, TicketKeyMessage } from "@redoubt/shared";
+import type { ServerName, Slot } from "@redoubt/shared";
 import type { ApplicationPort } from "../application-port.ts";
 import { Applications } from "../applications.ts";
 import { type CheckpointedCore, put, type RecordNumber } from "../core.ts";
 import { RecentKeys } from "../recent.ts";
-import { Budgets, isOverBudget } from "./admission/budgets.ts";
+import { Budgets } from "./admission/budgets.ts";
 import { Gaps } from "./admission/gaps.ts";
 import { HeldChanges, holdKeyOf } from "./admission/held-changes.ts";
-import { receiveChange, wake } from "./admission/intake.ts";
+import { wake } from "./admission/intake.ts";
 import { countUnknownKeys, RefusalReports } from "./admission/refusals.ts";
 import { TicketKeys } from "./admission/ticket-keys.ts";
 import { changeTested } from "./answers/acceptance-tests.ts";
-import { answerAgain, redesignate } from "./answers/answers.ts";
 import { Evidence, RivalChanges } from "./answers/evidence.ts";
 import { Reports } from "./answers/reports.ts";
 import { ShadowTests } from "./answers/shadow.ts";
 import type { Replica, Step } from "./context.ts";
-import { receiveFence } from "./decisions/fences.ts";
-import { sendChanges } from "./decisions/fetched-changes.ts";
-import { receivePromise } from "./decisions/promises.ts";
-import { follow, receiveChanges, receiveStream, retryFetch, StreamState } from "./decisions/stream.ts";
+import { follow, retryFetch, StreamState } from "./decisions/stream.ts";
 import { Erasures } from "./erasure/erasures.ts";
 import { HorizonKeeper } from "./horizon/horizon.ts";
 import { SnapshotFiles } from "./horizon/snapshot-files.ts";
@@ -33,17 +29,15 @@ import type { LocalIndexesView } from "./indexes/local-indexes.ts";
 import { type MissingHistory, missingHistory } from "./joining/history.ts";
 import { Joiner } from "./joining/joiner.ts";
 import { Supplier } from "./joining/supplier.ts";
+import { receive } from "./messages.ts";
 import { AccessLogs } from "./reads/accesses.ts";
 import { DerivedReads } from "./reads/derived-reads.ts";
-import { receivePinRead } from "./reads/pins.ts";
-import { describeObject, sendRecord } from "./reads/describe.ts";
-import { describeChanges } from "./reads/describe-changes.ts";
-import { sendHistory } from "./reads/history.ts";
-import { receiveFetch, retryFetches, WaitingFetches } from "./reads/fetches.ts";
+import { retryFetches, WaitingFetches } from "./reads/fetches.ts";
 import { takeCheckpoint } from "./recovery/checkpoint.ts";
 import { Replaying } from "./recovery/replay.ts";
 import { nameJournal, Transfer, type TransferView } from "./recovery/state-transfer.ts";
 import { DamageReports } from "./scrub/damage-reports.ts";
+import { IndexAudits } from "./scrub/index-audits.ts";
 import { Scrub, type ScrubView } from "./scrub/scrub.ts";
 import type { AbortedChange } from "./storage/aborted-changes.ts";
 import { ClusterTable, type ReplicaClusterView, viewOfCluster } from "./storage/clusters.ts";
@@ -116,6 +110,7 @@ export function createStateReplica(
       if (input.kind === "readyVersions" || input.kind === "keysListed") {
         if (!started) replaying.finishSnapshot(replica);
         takeIndexInput(replica, step, input);
+        if (started) runTimers(replica, step);
       } else if (started) {
         takeInput(replica, step, input);
         runTimers(replica, step);
@@ -207,6 +202,7 @@ function compose(dependencies: StateReplicaDependencies, configuration: StateRep
     journal: { next: 0, identity: "", abandoned: [] },
     transfer: new Transfer(configuration.transferBytesPerSecond),
     scrub: new Scrub(),
+    audits: new IndexAudits(),
     horizon: new HorizonKeeper(),
     erasures: new Erasures(),
     files: new SnapshotFiles(),
@@ -296,69 +292,6 @@ function takeInput(replica: Replica, step: Step, input: StateReplicaInput): void
   }
 }
 
-type Handler<Kind extends ToStateReplica["kind"]> = (
-  replica: Replica,
-  step: Step,
-  from: ServerName,
-  message: Extract<ToStateReplica, { kind: Kind }>,
-) => void;
-
-const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
-  change: receiveChange,
-  fetch: receiveFetch,
-  evidence: (replica, step, from, message) => {
-    replica.evidence.keep(from, message);
-    replica.rivals.signed(replica, step, from);
-  },
-  shadowResult: (replica, step, from, message) => replica.shadows.receive(replica, step, from, message),
-  givenState: (replica, _step, _from, message) => replica.shadows.given.add(message),
-  ticketKey: (replica, step, from, message) => receiveKey(replica, step, from, message),
-  answerAgain: (replica, step, _from, message) => answerAgain(replica, step, message),
-  readRound: (replica, step, from, { round }) => replica.derivedReads.receive(replica, step, from, round),
-  pinRead: receivePinRead,
-  redesignate: (replica, step, _from, message) => redesignate(replica, step, message),
-  stream: receiveStream,
-  promise: receivePromise,
-  fence: receiveFence,
-  // Only a decision stops a change's reports, because a primary's memory is lost when it crashes.
-  reported: (replica, step, from, message) => replica.reports.known(message.digests, step.now, from),
-  damageNoted: (replica, _step, _from, { through }) => replica.damage.noted(through),
-  fetchChanges: sendChanges,
-  changes: receiveChanges,
-  parents: (replica, _step, from, message) => replica.scrub.repairs.offerParents(from, message),
-  takeSnapshot: (replica, step, from, { slot, forJoin, erasures = 0 }) =>
-    forJoin
-      ? replica.supplier.asked(replica, step, from, slot, forJoin)
-      : replica.horizon.take(replica, step, from, slot, erasures),
-  planErasure: (replica, step, from, message) => replica.erasures.plan(replica, step, from, message),
-  erasureRoots: ({ erasures }, _step, _from, message) => erasures.takeRoots(message),
-  fetchSnapshotBytes: (replica, step, from, message) => replica.files.serve(step, from, message),
-  snapshotBytes: ({ horizon, joiner }, step, from, message) => {
-    horizon.received(step, from, message);
-    joiner.received(step, from, message);
-  },
-  fetchRecord: sendRecord,
-  describeObject,
-  describeChanges,
-  readHistory: sendHistory,
-};
-
-function receive(replica: Replica, step: Step, from: ServerName, message: ToStateReplica): void {
-  if (isOverBudget(replica, step, from, message)) return;
-  const handler = HANDLERS[message.kind] as Handler<ToStateReplica["kind"]> | undefined;
-  handler?.(replica, step, from, message);
-}
-
-function receiveKey(replica: Replica, step: Step, from: ServerName, { regulatorEpoch, key }: TicketKeyMessage): void {
-  replica.keys.add(regulatorEpoch, key);
-  if (regulatorEpoch >= replica.regulator.epoch) {
-    replica.regulator.server = from;
-    replica.regulator.epoch = regulatorEpoch;
-  }
-  wake(replica, step, [holdKeyOf({ kind: "key", regulatorEpoch })]);
-  retryFetches(replica, step);
-}
-
 /** Retries the changes and fetches that were waiting for this application version. */
 function loaded(replica: Replica, step: Step, application: ApplicationPort): void {
   if (!replica.applications.add(application)) return;
@@ -383,9 +316,10 @@ function runTimers(replica: Replica, step: Step): void {
   replica.erasures.run(replica, step);
   replica.horizon.run(replica, step);
   replica.scrub.run(replica, step);
-  replica.damage.run(replica, step);
   replica.keys.run(replica, step);
   replica.derivedReads.run(replica, step);
+  replica.audits.run(replica, step);
+  replica.damage.run(replica, step);
   replica.store.indexes.run(step);
 }
 
@@ -394,6 +328,7 @@ function earliest(replica: Replica): number {
   return Math.min(
     stream.wakeAt,
     scrub.wakeAt,
+    replica.audits.wakeAt,
     horizon.wakeAt,
     replica.erasures.wakeAt,
     joiner.wakeAt,

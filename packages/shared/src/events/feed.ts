@@ -126,6 +126,8 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     /** One of the objects concerned, where that is known. */
     object: name.nullable(),
     version: count,
+    /** Describes the index that is damaged, if it is one that the replica keeps itself. */
+    index: z.string().max(256).optional(),
     /** When the server saw it. */
     seenAt: time,
   }),

@@ -7,6 +7,7 @@ import type { MisbehaviourAct } from "../events/misbehaviour.ts";
 import type { DryRunOutcome } from "./dry-run.ts";
 import type { SignatureAnswerMessage, SignatureChangedFact } from "./learning.ts";
 import type { RegulatorAnswer, RegulatorAnswerMessage } from "./regulator-queries.ts";
+import type { IndexAuditedMessage } from "./index-audits.ts";
 import type { DamageEvent } from "./state-master.ts";
 import type { RetentionStatusMessage } from "./retention.ts";
 import type { StreamMessage } from "./state-replica.ts";
@@ -290,6 +291,7 @@ export type ToConfigurationManager =
       readonly query: string;
       readonly changes: readonly ChangeDescription[];
     }
+  | IndexAuditedMessage
   | { readonly kind: "historyRecords"; readonly query: string; readonly history: HistoryRecords }
   /** Primary master → manager: disk corruption that members found, for the administrator. */
   | {

@@ -85,6 +85,8 @@ export type DamageEvent = {
   /** The first object concerned and its version; empty and 0 when the record holds none. */
   readonly object: string;
   readonly version: number;
+  /** Describes the local index that is damaged, if it is one. */
+  readonly index?: string;
   /** Milliseconds since 1970 by the server's clock. */
   readonly at: number;
 };

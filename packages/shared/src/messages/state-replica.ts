@@ -5,6 +5,7 @@ import type { ClusterRange, SlotDecisions } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
 import type { HistoryRead } from "./history.ts";
 import type { GivenStateMessage } from "./dry-run.ts";
+import type { AuditIndexMessage, DoubtIndexesMessage } from "./index-audits.ts";
 import type { PinReadMessage, ReadRound } from "./reads.ts";
 import type {
   FetchSnapshotBytesMessage,
@@ -202,6 +203,8 @@ export type ToStateReplica =
   | AnswerAgainMessage
   | ReadRoundMessage
   | PinReadMessage
+  | AuditIndexMessage
+  | DoubtIndexesMessage
   | RedesignateMessage
   | StreamMessage
   | PromiseMessage

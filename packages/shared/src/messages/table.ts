@@ -25,7 +25,15 @@ const ROWS = {
   },
   "state-replica": {
     "execution-server": ["fetch", "change", "evidence", "shadowResult"],
-    "traffic-regulator": ["ticketKey", "answerAgain", "readRound", "pinRead", "redesignate", "givenState"],
+    "traffic-regulator": [
+      "ticketKey",
+      "answerAgain",
+      "readRound",
+      "pinRead",
+      "doubtIndexes",
+      "redesignate",
+      "givenState",
+    ],
     "state-master": [
       "stream",
       "promise",
@@ -38,7 +46,7 @@ const ROWS = {
     ],
     "state-replica": ["fetchChanges", "changes", "parents", "fetchSnapshotBytes", "snapshotBytes"],
     "acceptance-test-server": ["fetchRecord"],
-    "configuration-manager": ["describeObject", "describeChanges", "readHistory"],
+    "configuration-manager": ["describeObject", "describeChanges", "readHistory", "auditIndex"],
   },
   "traffic-regulator": {
     "state-replica": [
@@ -100,7 +108,7 @@ const ROWS = {
       "traffic",
       "applicationStatus",
     ],
-    "state-replica": ["objectDescription", "changesDescription", "historyRecords"],
+    "state-replica": ["objectDescription", "changesDescription", "historyRecords", "indexAudited"],
     "state-master": ["metadata", "stream", "storageEvents", "retentionStatus", "erasureStatus"],
   },
 } as const satisfies { [To in keyof MessagesTo]: Senders<MessagesTo[To]["kind"]> };

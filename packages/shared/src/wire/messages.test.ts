@@ -50,6 +50,8 @@ const other: Ticket = { ...ticket, body: { ...ticket.body, attempt: 3 } };
 const blind: ChangeRecord = { ...record, ticket: other, reads: [] };
 const stored: ChangeRecord = { ...record, ticket: { ...ticket, entries: {} } };
 const legacy: ChangeRecord = { ...record, ticket: { ...ticket, mastersEntry: digest("e") } };
+const pin = { results: '{"0":{"kind":"values","values":["é"]}}', reads: [reference] };
+const pinned: ChangeRecord = { ...record, ticket: { ...other, body: { ...other.body, pin } }, writes: [] };
 const summary = Uint8Array.of(1, 2, 3);
 const answer = {
   requestId,
@@ -97,6 +99,8 @@ const messages: readonly AnyMessage[] = [
       { digest: digest("9"), summary, durable: false, notPassed: undefined },
     ],
   },
+  { kind: "change", batch: [pinned, record] },
+  { kind: "dispatch", orders: [{ ticket: pinned.ticket, input: "{}", disposable: true }] },
 ];
 
 const encode = (message: AnyMessage): Uint8Array => {
@@ -154,6 +158,8 @@ const released = [
   "dispatch 7e9cc10d5cafd497",
   "answer 3dea04dfbfd513dd",
   "report f1440780f819f290",
+  "change a92774d64cd1380d",
+  "dispatch 6e34ef855c6e48e3",
 ];
 
 it("a frame has the bytes that this protocol version gives it", () => {

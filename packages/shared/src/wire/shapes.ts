@@ -7,6 +7,7 @@ import { isDigest, OBJECT_CLUSTERS } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { changeEndCauses } from "../messages/configuration-manager.ts";
 import { HISTORY_ITEMS_MAX } from "../messages/history.ts";
+import { INDEX_DIFFERENCES, INDEX_EXAMPLES_MAX } from "../messages/index-audits.ts";
 import { READ_FAILURE_DETAIL_MAX, READ_FAILURE_OBJECTS_MAX, ROUND_READS_MAX } from "../messages/reads.ts";
 import { JOIN_SNAPSHOT_STATES } from "../messages/retention.ts";
 import { misbehaviourActs } from "../events/misbehaviour.ts";
@@ -164,7 +165,12 @@ const damage = object({
   record: (value) => value === -1 || integer(value),
   object: objectName,
   version: integer,
+  index: optional(name),
   at: finite,
+});
+const indexFinding = object({
+  differences: listOf(oneOf(...INDEX_DIFFERENCES), INDEX_DIFFERENCES.length),
+  examples: listOf(objectName, INDEX_EXAMPLES_MAX),
 });
 
 /** Shapes by kind, for every message that either may send and that has no binary layout. */
@@ -269,6 +275,11 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   // To the configuration manager.
   objectDescription: object({ query: name, object: objectName, versions: listOf(description) }),
   changesDescription: object({ query: name, changes: listOf(changeDescription) }),
+  indexAudited: object({
+    query: name,
+    state: oneOf("begun", "running", "absent", "done"),
+    finding: optional(indexFinding),
+  }),
   historyRecords: object({ query: name, history: historyRecords }),
 };
 

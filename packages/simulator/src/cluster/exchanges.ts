@@ -53,6 +53,7 @@ export class Exchanges {
       const wasExecuted = quarantines.rejected(requestId, time.now);
       if (wasExecuted) witness.rejected(requestId as RequestId, time.now);
     }
+    if (status === 503 && bodyText.includes("can answer this query")) count("toldUnpinned");
     if (status === 202 && requestId) {
       count("toldHeld");
       quarantines.held(requestId, time.now);

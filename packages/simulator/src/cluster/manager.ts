@@ -4,7 +4,15 @@
  * and trusted as in the fault model; the real manager is tested on a real cluster.
  */
 import { faultsToleratedBy } from "@redoubt/protocol";
-import type { AnyMessage, ApplicationChoice, Component, RegulatorFact, RequestId, ServerName } from "@redoubt/shared";
+import type {
+  AnyMessage,
+  ApplicationChoice,
+  DamageEvent,
+  Component,
+  RegulatorFact,
+  RequestId,
+  ServerName,
+} from "@redoubt/shared";
 import type { SeededRandom } from "../random.ts";
 
 /** The share of released replies audited in the basic profile; high, so that every world has some. */
@@ -25,7 +33,7 @@ export interface ManagerDependencies {
   readonly send: (to: ServerName, receiver: Component, message: AnyMessage) => void;
   /** Kills the process and starts a new one of the same name; passes the new incarnation to `started`. */
   readonly replace: (server: ServerName, afterMs: number, started: (incarnation: string) => void) => void;
-  readonly versionChosen: () => void;
+  readonly count: (kind: string) => void;
   readonly fact: (fact: RegulatorFact) => void;
   /** An administrator releases a held request. */
   readonly releases: (requestId: RequestId) => void;
@@ -65,6 +73,7 @@ export class SimulatedManager {
   readonly #withheld = new Set<ServerName>();
   /** For each accused replica, the processes that it was seen with. */
   readonly #strikes = new Map<ServerName, Set<string>>();
+  readonly #damage = new Set<string>();
   #version = 1;
   #factsThrough = 0;
   /** The sequence number of the latest version activation. */
@@ -95,7 +104,7 @@ export class SimulatedManager {
   #chooseLater(): void {
     this.#dependencies.later(this.#random.between(100, 900), () => {
       this.#order += 1;
-      this.#dependencies.versionChosen();
+      this.#dependencies.count("versionsChosen");
       this.#configure();
       this.#chooseLater();
     });
@@ -139,10 +148,20 @@ export class SimulatedManager {
       if (fact.kind === "quarantined" && this.#dependencies.runsRejectedOf(fact.clientId)) this.#run(fact.requestId);
       if (fact.kind === "discardServer" && this.#incarnations.get(fact.server) === fact.incarnation)
         this.#restart(fact.server);
-      if (fact.kind === "misbehaviour" && fact.accusation?.alternative)
-        this.#strike(fact.server, fact.accusation.alternative);
+      if (fact.kind !== "misbehaviour" || !fact.accusation) continue;
+      if (fact.accusation.alternative) this.#strike(fact.server, fact.accusation.alternative);
+      else this.#dependencies.count("convictions");
     }
     this.#sendToRegulator({ kind: "factsAcknowledged", through: this.#factsThrough });
+  }
+
+  /** The simulated masters forward no reports, so it hears them from the replica. */
+  countDamage(server: ServerName, events: readonly DamageEvent[]): void {
+    for (const { index, number, state } of events) {
+      if (index === undefined || this.#damage.has(`${server} ${number}`)) continue;
+      this.#damage.add(`${server} ${number}`);
+      this.#dependencies.count(state === "found" ? "indexesFound" : "indexesRepaired");
+    }
   }
 
   /** Either the accused or this process lies. The process is drained and replaced, until the accused would be convicted. */

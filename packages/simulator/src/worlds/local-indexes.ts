@@ -1,8 +1,15 @@
 /** Worlds in which the replicas keep the indexes that only the board's reads use. */
-import { SERVICE_ADVERSARIES, type SeededAdversaryFactory } from "@redoubt/adversary";
+import { bendingEntries, SERVICE_ADVERSARIES, type SeededAdversaryFactory } from "@redoubt/adversary";
 import { repairWriteOf } from "@redoubt/application/internal";
-import type { StateReplica } from "@redoubt/protocol";
-import { assert, canonicalJson, REPAIR_OPERATION, REPAIR_PRINCIPAL, type ServerName } from "@redoubt/shared";
+import { absent, type StateReplica } from "@redoubt/protocol";
+import {
+  assert,
+  canonicalJson,
+  REPAIR_OPERATION,
+  REPAIR_PRINCIPAL,
+  type ChangeRecord,
+  type ServerName,
+} from "@redoubt/shared";
 import { FIRST_POSTS, MEMBERS, type Post } from "../board/contract.ts";
 import { boardClients } from "../board/plan.ts";
 import type { ClientPlan } from "../cluster/clients.ts";
@@ -11,6 +18,7 @@ import type { FaultEvent, Stage } from "../faults/faults.ts";
 import { seededRandom } from "../random.ts";
 import { CALM } from "../runtime/network.ts";
 import type { WorldPlan } from "../world-plan.ts";
+import { probing, watchingFetches } from "./attacks/board-attacks.ts";
 import { calm } from "./batches/crowds.ts";
 import { withDerivedReads } from "./derived-reads.ts";
 import { buildingIndexes, INDEX_BUILD_WORLDS } from "./index-builds.ts";
@@ -82,6 +90,34 @@ const boasting: SeededAdversaryFactory = () => ({
   }),
 });
 
+/** Answers a read as it did an earlier one, and puts that one's pin into the ticket. */
+const oldPins: SeededAdversaryFactory = (tools) => {
+  const first = new Map<string, ChangeRecord>();
+  return {
+    id: "S-old-pin",
+    title: "a read on the pin of an earlier one",
+    bendMessage: bendingEntries(tools, (record) => {
+      const { ticket, input } = record;
+      const earlier = first.get(input) ?? record;
+      first.set(input, earlier);
+      if (!ticket.body.pin || earlier.reply === record.reply) return record;
+      const body = { ...ticket.body, pin: earlier.ticket.body.pin };
+      return { ...record, ticket: { ...ticket, body }, reads: earlier.reads, reply: earlier.reply };
+    }),
+  };
+};
+
+/** Reads the authors as of the time before they existed. Reply and versions agree, so only the pin reveals it. */
+const namelessAuthors: SeededAdversaryFactory = (tools) => ({
+  id: "S-old-names",
+  title: "a read of older versions than its pin names",
+  bendMessage: bendingEntries(tools, (record) => {
+    if (!record.ticket.body.pin) return record;
+    const reads = record.reads.map((read) => (read.object.startsWith("member/") ? absent(read.object) : read));
+    return { ...record, reads, reply: record.reply.replace(/ by HONEST-\d/g, " by undefined") };
+  }),
+});
+
 /** No round gets an answer, so the reads go to an execution server. */
 const unanswered = script(1, (stage) => stage.later(4_000, stage.lose("readAnswer")));
 
@@ -139,9 +175,20 @@ function restarts({ seed }: WorldPlan): FaultEvent[] {
   return [crash(0), crash(1), crash(2), { kind: "wipe", server: CORRECT, atMs: 1_300, lastsMs: 10 }];
 }
 
+/** Its readers go on for longer than a replica is excused. */
+function persistentLiar(plan: WorldPlan): WorldPlan {
+  const usual = withLiar(busy(plan), forgedReads);
+  return { ...usual, clients: [...usual.clients, reader("honest-slow-reader", 80, 550)] };
+}
+
 const scrubbing = (plan: WorldPlan, scrubPeriodMs: number): WorldPlan => ({
   ...plan,
   shape: { ...plan.shape, scrubPeriodMs },
+});
+
+const damaged = (plan: WorldPlan, scrubPeriodMs: number, profile?: "basic"): WorldPlan => ({
+  ...scrubbing(busy(plan, [script(600, damage(CORRECT))], profile), scrubPeriodMs),
+  damagesIndexes: true,
 });
 
 const deploying =
@@ -153,12 +200,14 @@ export const LOCAL_INDEX_WORLDS: Readonly<Record<string, Alter>> = {
   "local-aborts": (plan) => attacked(busy(plan), boasting),
   "local-attacked": (plan) => attacked(busy(plan, [], "basic"), SERVICE_ADVERSARIES.C1),
   "local-basic": (plan) => withLiar(busy(plan, [], "basic"), forgedPins),
-  "local-damage": (plan) => scrubbing(busy(plan, [script(600, damage(CORRECT))]), 3_600_000),
-  "local-damage-scrubbed": (plan) => scrubbing(busy(plan, [script(600, damage(CORRECT))], "basic"), 500),
+  "local-damage": (plan) => damaged(plan, 3_600_000),
+  "local-damage-scrubbed": (plan) => damaged(plan, 500, "basic"),
   "local-fallback": (plan) => withLiar(busy(plan, [unanswered]), forgedPins),
   "local-faults": (plan) => withLocalIndexes(buildingIndexes(plan)),
-  "local-liar": (plan) => withLiar(busy(plan), forgedReads),
-  "local-phantoms": (plan) => attacked(busy(plan, [], "basic"), SERVICE_ADVERSARIES.C4),
+  "local-liar": persistentLiar,
+  "local-old-names": (plan) => attacked(busy(plan, [], "basic"), namelessAuthors),
+  "local-phantoms": (plan) => attacked(busy(plan, [], "basic"), oldPins),
+  "local-probes": (plan) => ({ ...attacked(busy(plan, [], "basic"), probing), wrapCore: watchingFetches }),
   "local-reindexed": deploying("index-build"),
   "local-repair": (plan) => busy(plan, [script(600, repair)]),
   "local-restarts": (plan) => scrubbing(withJoins(busy(plan, restarts(plan))), 500),

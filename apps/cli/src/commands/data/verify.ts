@@ -32,14 +32,24 @@ export function registerVerify(data: Command): void {
       if (result.indexes.length === 0) return print("there are no indexes, unique fields or invariants to verify");
       printIndexes(result.indexes);
       const hint = hintsFor(differing(result.indexes), options.rebuild);
-      print(wrong === 0 ? "all agree with the objects" : `${wrong} of ${result.indexes.length} differ${hint}`);
+      const verb = differing(result.indexes).every(isOnlyUnchecked) ? "were not checked" : "differ";
+      print(wrong === 0 ? "all agree with the objects" : `${wrong} of ${result.indexes.length} ${verb}${hint}`);
     });
 }
 
 const differing = (indexes: Indexes): Indexes => indexes.filter(({ differences }) => differences.length > 0);
 
+const isOnlyUnchecked = ({ differences }: Indexes[number]): boolean =>
+  differences.every((each) => each === "unchecked");
+
+/** A replica builds its own pages again by itself. */
+const needsRebuild = ({ kind, replicas, differences }: Indexes[number]): boolean =>
+  kind !== "invariant" && (!replicas || differences.includes("records"));
+
 function hintsFor(wrong: Indexes, hasRebuilt: boolean): string {
-  const hints = wrong.map(({ kind, differences }) => {
+  const hints = wrong.map((index) => {
+    const { kind, differences, replicas } = index;
+    if (replicas && !needsRebuild(index)) return "; verify again to check the replicas' pages";
     if (kind !== "invariant") return hasRebuilt ? "" : "; build them again with: redoubt data verify --rebuild";
     return differences.includes("counters")
       ? "; correct the counters through a version without their invariant"
@@ -50,11 +60,16 @@ function hintsFor(wrong: Indexes, hasRebuilt: boolean): string {
 
 async function run(administration: Administration, { type, rebuild, reason, json }: VerifyOptions) {
   const found = await verify(administration, type);
-  const rebuilt = rebuild ? differing(found.indexes).filter(({ kind }) => kind !== "invariant") : [];
+  const rebuilt = rebuild
+    ? differing(found.indexes).filter((each) => each.kind !== "invariant" && !isOnlyUnchecked(each))
+    : [];
   if (rebuilt.length === 0) return { ...found, rebuilt };
   if (!json) printIndexes(rebuilt);
-  const indexes = rebuilt.flatMap(({ type, kind, stored }) => (kind === "invariant" ? [] : { type, kind, stored }));
-  await untilActive(administration, await administration.applications.rebuild.mutate({ indexes, reason }));
+  const indexes = rebuilt
+    .filter(needsRebuild)
+    .flatMap(({ type, kind, stored }) => (kind === "invariant" ? [] : { type, kind, stored }));
+  if (indexes.length > 0)
+    await untilActive(administration, await administration.applications.rebuild.mutate({ indexes, reason }));
   note(`rebuilt ${rebuilt.map(({ title }) => title).join(" and ")}; verifying again`);
   return { ...(await verify(administration, type)), rebuilt };
 }
@@ -73,12 +88,21 @@ async function verify({ data }: Administration, types: string[] | undefined) {
 function printIndexes(indexes: Indexes): void {
   printTable(
     ["index", "objects", "result"],
-    indexes.map(({ title, objects, differences }) => [
-      title,
-      objects,
-      differences.length === 0 ? "ok" : `wrong ${differences.join(", ")}`,
-    ]),
+    indexes.map((index) => [index.title, index.objects, resultOf(index)]),
   );
   for (const { title, examples } of indexes)
     if (examples.length > 0) print(`${title} is wrong at least for ${examples.join(", ")}`);
+  for (const { title, replicas = [] } of indexes)
+    for (const { server, result } of replicas) if (result !== "intact") print(`${title} ${ON_REPLICA[result](server)}`);
 }
+
+function resultOf({ differences }: Indexes[number]): string {
+  const wrong = differences.filter((each) => each !== "unchecked");
+  return wrong.length > 0 ? `wrong ${wrong.join(", ")}` : differences.length > 0 ? "not checked" : "ok";
+}
+
+const ON_REPLICA = {
+  damaged: (server: string) => `was damaged on ${server}, which builds it again by itself`,
+  absent: (server: string) => `was not checked on ${server}, which does not answer or does not have it yet`,
+  interrupted: (server: string) => `was not checked on ${server}, which stopped during the check; see its log`,
+};

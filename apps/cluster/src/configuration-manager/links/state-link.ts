@@ -7,6 +7,7 @@ import type {
   Digest,
   HistoryRead,
   HistoryRecords,
+  IndexAuditedMessage,
   MetadataQueryMessage,
   RequestId,
   ServerName,
@@ -125,6 +126,7 @@ const isFailure = (answer: unknown): answer is { error: string } =>
 
 export class StateLink {
   readonly history = new Questions<HistoryRecords>();
+  readonly audits = new Questions<IndexAuditedMessage>();
   readonly #server: ServerProcess;
   readonly #membership: Membership;
   readonly #registry: Registry;
@@ -247,6 +249,13 @@ export class StateLink {
   readHistory(server: ServerName, read: HistoryRead): Promise<HistoryRecords | undefined> {
     const { query, answer } = this.history.ask(HISTORY_TIMEOUT_MS);
     this.#server.send(server, { kind: "readHistory", query, read });
+    return answer;
+  }
+
+  /** Begins the audit with this name, or asks how far it is. Undefined if the replica times out. */
+  auditIndex(server: ServerName, audit: string, definition: string): Promise<IndexAuditedMessage | undefined> {
+    const { query, answer } = this.audits.ask(REPLICA_TIMEOUT_MS);
+    this.#server.send(server, { kind: "auditIndex", query, audit, definition });
     return answer;
   }
 

@@ -33,8 +33,10 @@ const sentences: Sentences = {
   "server.replacement": ({ server, cause }) => `${server}: ${cause}`,
   "worker.attempt": ({ server, act, target, operation, count, witness }) =>
     `${server}: code of ${operation ?? "the application"} tried ${act.replaceAll("-", " ")} (${target})${count > 1 ? `, ${count} times` : ""}, seen by the ${witness}; blocked`,
-  "storage.damage": ({ server, state, record, object, version }) =>
-    `${server}: corruption ${state} on its disk${record < 0 ? "" : `, record ${record}`}${object === null ? "" : ` (${object}, version ${version})`}`,
+  "storage.damage": ({ server, state, record, object, version, index }) =>
+    index !== undefined
+      ? `${server}: damage ${state} in ${index}`
+      : `${server}: corruption ${state} on its disk${record < 0 ? "" : `, record ${record}`}${object === null ? "" : ` (${object}, version ${version})`}`,
   "degree.changed": ({ component, previous, wanted, decidedBy }) =>
     `${groupTitles[component]} set from ${previous} to ${wanted} by ${decidedBy}`,
   "degree.progress": ({ component, state, wanted, detail }) =>

@@ -2,21 +2,16 @@
  * Compares one index or unique entry with the objects of its type. The caller feeds it both from one snapshot. Of a local
  * index it checks only the records, because each replica audits its own pages.
  */
+import { INDEX_EXAMPLES_MAX, type IndexDifference } from "@redoubt/shared";
 import type { IndexContract, ObjectContract } from "../../model/contract/contract-json.ts";
 import { countName, countsPrefix, holdersPrefix, keyOfObject, treeName } from "../../model/names/names.ts";
 import { jsonEqual } from "../../model/values/json-values.ts";
-import { countIn, sumIn, withRow } from "./group-totals.ts";
+import { withRow } from "./group-totals.ts";
 import { differsIn, type Entry, indexComparator } from "./index-entries.ts";
+import { IndexTallies } from "./index-tallies.ts";
 import { asPage, LAST, type Page, ROOT } from "./index-tree.ts";
 import { entriesOf } from "./object-entries.ts";
 import { holderOf, type IndexPart, type IndexRecord, recordsOf, uniqueEntryOf } from "./stored-names.ts";
-import { Tally } from "./tally.ts";
-
-/** Objects that `data verify` names for one index. @limit Administration */
-const EXAMPLES_MAX = 20;
-
-/** `pages`: the tree is malformed. `records`: an object's next write would remove other entries than it should have. */
-export type IndexDifference = "pages" | "entries" | "counts" | "sums" | "values" | "records";
 
 /** Null stands for what does not exist. */
 export interface AuditedRow {
@@ -43,7 +38,7 @@ export class IndexAudit {
   readonly derivedPrefix: string | undefined;
   readonly #type: ObjectContract;
   readonly #index: IndexContract | undefined;
-  readonly #tallies: Readonly<Record<"entries" | "counts" | "sums" | "values", Tally>>;
+  readonly #tallies: IndexTallies;
   readonly #staleRecords: string[] = [];
   #isMalformed = false;
 
@@ -54,14 +49,13 @@ export class IndexAudit {
     this.recordsPrefix = recordsOf(type, part.stored);
     const prefixOf = this.#index ? countsPrefix : holdersPrefix;
     this.derivedPrefix = this.#index?.uncounted || this.#index?.local ? undefined : prefixOf(type.type, part.stored);
-    const tally = (): Tally => new Tally(salt);
-    this.#tallies = { entries: tally(), counts: tally(), sums: tally(), values: tally() };
+    this.#tallies = new IndexTallies(this.#index, salt);
   }
 
   takeRow(row: AuditedRow): void {
     const { object, value } = row;
     const index = this.#index;
-    if (this.#staleRecords.length < EXAMPLES_MAX && this.#isStale(row)) this.#staleRecords.push(object);
+    if (this.#staleRecords.length < INDEX_EXAMPLES_MAX && this.#isStale(row)) this.#staleRecords.push(object);
     if (!index) {
       const holder = this.#holderOf(value);
       if (holder !== undefined) this.#tallies.values.add(holder, 1n, object);
@@ -72,7 +66,7 @@ export class IndexAudit {
       this.#tallies.entries.add(entry, 1n, object);
       if (index.uncounted) continue;
       const counter = countName(this.#type.type, this.part.stored, entry.slice(0, index.by.length));
-      this.#addTotals(counter, withRow(index, null, value, 1), 1n);
+      this.#tallies.addTotals(counter, withRow(index, null, value, 1), 1n);
     }
   }
 
@@ -90,13 +84,8 @@ export class IndexAudit {
 
   takeDerived(object: string, value: unknown): void {
     if (value === null) return;
-    if (this.#index) this.#addTotals(object, value, -1n);
+    if (this.#index) this.#tallies.addTotals(object, value, -1n);
     else this.#tallies.values.add(object, -1n, `${this.#type.type}/${value}`);
-  }
-
-  #addTotals(counter: string, totals: unknown, sign: bigint): void {
-    this.#tallies.counts.add(counter, sign * BigInt(countIn(totals)));
-    for (const at of this.#index?.sum?.keys() ?? []) this.#tallies.sums.add([counter, at], sign * sumIn(totals, at));
   }
 
   /** Walks the tree from its root, as queries do. Yields names, and is answered with their values. */
@@ -130,12 +119,11 @@ export class IndexAudit {
   }
 
   get result(): { differences: IndexDifference[]; examples: string[] } {
-    const tallies = Object.entries(this.#tallies) as [IndexDifference, Tally][];
-    const differences = tallies.flatMap(([name, { isBalanced }]) => (isBalanced ? [] : name));
+    const { differences } = this.#tallies;
     if (this.#isMalformed) differences.push("pages");
     if (this.#staleRecords.length > 0) differences.push("records");
-    const examples = new Set([...this.#staleRecords, ...tallies.flatMap(([, { labels }]) => labels)]);
-    return { differences, examples: [...examples].sort().slice(0, EXAMPLES_MAX) };
+    const examples = new Set([...this.#staleRecords, ...this.#tallies.examples]);
+    return { differences, examples: [...examples].sort().slice(0, INDEX_EXAMPLES_MAX) };
   }
 }
 

@@ -1,4 +1,4 @@
-import { canonicalJson } from "@redoubt/shared";
+import { canonicalJson, RESULTS_OBJECT } from "@redoubt/shared";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { z } from "zod";
@@ -124,4 +124,55 @@ test("one request changes a limited number of array items", () => {
       () => null,
     );
   expect([derive(3), derive(4)]).toMatchObject([{ kind: "derived" }, { failure: { kind: "limit" } }]);
+});
+
+test("pins do not depend on the pages, and give the results that the pages give", () => {
+  const rows = Array.from(
+    { length: 150 },
+    (_, id) => [id, { title: `${"t".repeat(70)}${id % 40}`, rank: id, tags: [`tag-${id % 3}`] }] as const,
+  );
+  const input = '{"tag":"tag-1"}';
+  const pinned = (order: typeof rows) => {
+    const table = new Table();
+    for (const [id, row] of order) table.objects.set(`row/${id}`, canonicalJson(row));
+    for (const [definition, pages] of table.pages) {
+      const store = {
+        get: (page: string) => pages.get(page) ?? null,
+        set: (page: string, value: unknown) => void pages.set(page, value),
+      };
+      for (const [id, row] of order)
+        table.local.openIndex(definition).update(store, String(id), rowOf(null), rowOf(canonicalJson(row)));
+    }
+    const readPage = (definition: string, page: string) => table.pages.get(definition)?.get(page) ?? null;
+    const own = table.local.resolve(ticket, input, table.read, undefined, readPage);
+    return { table, own, pin: table.local.pin(ticket, input, table.read, readPage) ?? expect.unreachable() };
+  };
+  const [one, other] = [pinned(rows), pinned(rows.toReversed())];
+  expect(one.table.pages).not.toEqual(other.table.pages);
+  expect(one.pin).toEqual(other.pin);
+  const given = new Map(one.pin.objects.map((object) => [object, one.table.read(object)])).set(
+    RESULTS_OBJECT,
+    one.pin.results,
+  );
+  const replayed = new StoredData(contract).resolve(ticket, input, (object) => given.get(object));
+  if (replayed.kind === "failed" || one.own.kind === "failed") expect.unreachable();
+  expect([replayed.scope.missing, replayed.scope.results]).toEqual([[], one.own.scope.results]);
+});
+
+test("a pin carries the limit that a query exceeds, and an index that is not ready gives none", () => {
+  const input = '{"tag":"a"}';
+  const data = new StoredData(contract);
+  expect(
+    data.pin(
+      ticket,
+      input,
+      () => null,
+      () => undefined,
+    ),
+  ).toBeUndefined();
+  const hugeSum = (_definition: string, page: string) => (page.length === 40 ? [1, "9".repeat(20)] : null);
+  const { results } = data.pin(ticket, input, () => null, hugeSum) ?? expect.unreachable();
+  expect(data.resolve(ticket, input, (object) => (object === RESULTS_OBJECT ? results : null))).toMatchObject({
+    failure: { kind: "limit", detail: "the sum of rank is beyond ±2^53" },
+  });
 });

@@ -10,7 +10,8 @@ import { withRow } from "./group-totals.ts";
 import { type CompareEntries, type Entry, indexComparator, mayBeCut } from "./index-entries.ts";
 import { changedEntries, isUnaffected } from "./index-store.ts";
 import { IndexTree, type PageStore, ROOT } from "./index-tree.ts";
-import { heapBytesOfPage } from "./page-layout.ts";
+import { LocalAudit } from "./local-audit.ts";
+import { heapBytesOfPage, PAGE_NUMBER } from "./page-layout.ts";
 import { type IndexRecord, recordsOf } from "./stored-names.ts";
 
 /** A page or a count. Null: it does not exist. Undefined: the caller cannot use this index at present. */
@@ -73,12 +74,13 @@ function indexedValue({ object, record }: IndexedRow, side: 0 | 1): unknown {
 /** A string that was cut keeps the whole one in memory. */
 const detached = (entry: Entry): Entry => (entry.some(mayBeCut) ? JSON.parse(JSON.stringify(entry)) : entry);
 
-const PAGE_NUMBER = /^\d{1,15}$/;
-
 export class LocalIndex {
   /** Name prefixes, which the object's key follows. */
   readonly objects: string;
   readonly records: string | undefined;
+  /** For an administrator. */
+  readonly title: string;
+  readonly #type: string;
   readonly #index: IndexContract;
   readonly #compare: CompareEntries;
 
@@ -86,6 +88,12 @@ export class LocalIndex {
     const { type, index, records } = JSON.parse(definition) as Definition;
     this.objects = `${type}/`;
     this.records = records;
+    const columns = [
+      index.by.length > 0 && `by ${index.by.join(", ")}`,
+      index.order.length > 0 && `in the order ${index.order.join(", ")}`,
+    ];
+    this.title = [`the index of ${type}`, ...columns.filter(Boolean)].join(" ");
+    this.#type = type;
     this.#index = index;
     this.#compare = indexComparator(index);
   }
@@ -102,6 +110,18 @@ export class LocalIndex {
       const row = isPresent ? change.after : change.before;
       pages.set(counter, withRow(index, pages.get(counter), row, isPresent ? 1 : -1));
     });
+  }
+
+  /** @param salt unknown to whoever writes the objects */
+  audit(salt: string) {
+    const audit = new LocalAudit(this.#type, this.#index, salt);
+    return {
+      countRow: (key: string, row: IndexedRow, sign: 1 | -1) => audit.countRow(key, indexedValue(row, 0), sign),
+      findRow: (pages: PageStore, key: string, row: IndexedRow) => audit.findRow(pages, key, indexedValue(row, 0)),
+      countPage: audit.countPage.bind(audit),
+      findPage: audit.findPage.bind(audit),
+      result: () => audit.result,
+    };
   }
 
   /** Such a page is only asked for if its parent names it. */

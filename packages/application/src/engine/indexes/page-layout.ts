@@ -39,3 +39,6 @@ export function cutOf(length: number, changed: number): number {
   if (changed <= length >> 2) return SIZE_MIN;
   return changed >= length - (length >> 2) ? length - SIZE_MIN : length >> 1;
 }
+
+/** Tells the name of a local index's page from that of a count. */
+export const PAGE_NUMBER = /^\d{1,15}$/;

@@ -160,7 +160,7 @@ export const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Change the application so that it stays below the limit.",
     path: OWN_PAGE,
   },
-  "disk-damage": { did: "The data is being repaired from the other replicas.", asks: null, path: "/servers/%" },
+  "disk-damage": { did: "The data is being repaired from intact copies.", asks: null, path: "/servers/%" },
   "false-history": {
     did: "The history was read from another replica.",
     asks: "Isolate the replica. Use redoubt server isolate.",

@@ -11,10 +11,10 @@ export const hasIndexesOf = ({ store, applications }: Replica, version: string):
   applications.localIndexesOf([version]).every((definition) => store.indexes.has(definition));
 
 export function takeIndexInput(replica: Replica, step: Step, input: IndexInput): void {
-  if (input.kind === "keysListed") replica.store.indexes.listed(input.token, input.keys);
-  else {
+  if (input.kind === "readyVersions") {
     replica.readyVersions = input.versions;
     wantIndexes(replica);
-  }
+  } else if (input.token < 0) replica.audits.listed(replica, step, input.token, input.keys);
+  else replica.store.indexes.listed(input.token, input.keys);
   replica.store.indexes.run(step);
 }

@@ -62,6 +62,13 @@ const ABSENT: IndexedRow = { object: null, record: null };
 const isSame = (one: IndexedRow, other: IndexedRow): boolean =>
   one.object === other.object && one.record === other.record;
 
+/** Follows the changes of an index that is being audited. */
+export interface IndexWatcher {
+  rowChanged(key: string, before: IndexedRow, after: IndexedRow): void;
+  /** Called before the page is stored. */
+  pageChanging(page: string, value: unknown): void;
+}
+
 /** Its methods throw if a page is damaged. */
 export class KeptIndex implements IndexPages {
   readonly definition: string;
@@ -70,6 +77,9 @@ export class KeptIndex implements IndexPages {
   readonly prefix: string;
   /** The key of the last object that its build has indexed; null once it is complete. */
   after: string | null;
+  watcher: IndexWatcher | undefined;
+  /** It answers no query until an audit has found it intact. */
+  isDoubted = false;
   readonly #parts: KeptParts;
   #overlay: Overlay | undefined;
 
@@ -82,19 +92,31 @@ export class KeptIndex implements IndexPages {
   }
 
   get(page: string): unknown {
-    const { rows, cache } = this.#parts;
     const key = this.prefix + page;
-    const cached = cache.get(key);
+    const cached = this.#parts.cache.get(key);
     if (cached) return cached.value;
     this.#parts.countColdRead();
-    const row = rows.get(key);
-    if (!row && this.port.mustExist(page)) throw new Error(`page ${page} is missing`);
-    const value: unknown = row ? JSON.parse(fromUtf8(row)) : null;
+    const value = this.stored(page);
+    if (value === null && this.port.mustExist(page)) throw new Error(`page ${page} is missing`);
     this.#cache(key, value);
     return value;
   }
 
+  /** Past the cache. */
+  stored(page: string): unknown {
+    const row = this.#parts.rows.get(this.prefix + page);
+    return row ? JSON.parse(fromUtf8(row)) : null;
+  }
+
+  /** An audit reads the stored pages, so nothing else may outlast it. */
+  doubt(): void {
+    this.isDoubted = true;
+    this.#overlay = undefined;
+    this.#parts.cache.trim(0);
+  }
+
   set(page: string, value: unknown): void {
+    this.watcher?.pageChanging(page, value);
     const key = this.prefix + page;
     const row = this.#cache(key, value);
     if (value === null) this.#parts.rows.delete(key);
@@ -121,12 +143,18 @@ export class KeptIndex implements IndexPages {
     if (key === undefined) return;
     const rowWith = (bytes: string | null) =>
       this.#rowOf(key, (each) => (each === object ? bytes : this.#parts.verifiedBytesOf(each))) as IndexedRow;
-    this.port.update(this, key, rowWith(before), rowWith(after));
+    const [old, now] = [rowWith(before), rowWith(after)];
+    this.watcher?.rowChanged(key, old, now);
+    this.port.update(this, key, old, now);
   }
 
   /** Indexes a verified object, unless it is indexed already. */
   add(key: string, bytesOf: KeptParts["verifiedBytesOf"]): void {
-    this.port.update(this, key, ABSENT, this.#rowOf(key, bytesOf) as IndexedRow);
+    this.port.update(this, key, ABSENT, this.rowOf(key, bytesOf));
+  }
+
+  rowOf(key: string, bytesOf: KeptParts["verifiedBytesOf"]): IndexedRow {
+    return this.#rowOf(key, bytesOf) as IndexedRow;
   }
 
   #rowOf(key: string, bytesOf: BytesOf): IndexedRow | undefined {

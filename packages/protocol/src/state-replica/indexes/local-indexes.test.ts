@@ -19,6 +19,8 @@ const open = (definition: string): LocalIndexPort => ({
   },
   mustExist: (page) => page === "child",
   heapBytesOf: () => 1,
+  title: definition,
+  audit: () => expect.unreachable(),
 });
 
 class Host {

@@ -23,6 +23,7 @@ interface Catalog {
   readonly indexes: readonly Pick<KeptIndex, "definition" | "prefix" | "after">[];
   /** Prefixes of rows that are still to be removed. */
   readonly dropped: readonly string[];
+  readonly damaged: readonly string[];
 }
 
 /** An unanswered `listKeys`. A build that begins later cannot use it, because the answer may lack the newest objects. */
@@ -43,6 +44,8 @@ export interface LocalIndexesView {
 const VERIFIED: OtherState = { changed: () => [], bytesOf: () => undefined };
 
 export class LocalIndexes {
+  /** The definitions of indexes that were found damaged, until {@link repaired}. */
+  readonly damaged = new Set<string>();
   readonly #parts: KeptParts;
   readonly #objects: ObjectStore;
   readonly #open: (definition: string) => LocalIndexPort | undefined;
@@ -79,7 +82,12 @@ export class LocalIndexes {
     const { verified } = this.#objects;
     if (verified === this.#state) return this.#byDefinition;
     const row = this.#parts.rows.get(verified.indexPrefix);
-    const { last = 0, indexes = [], dropped = [] }: Partial<Catalog> = row ? JSON.parse(fromUtf8(row)) : {};
+    const {
+      last = 0,
+      indexes = [],
+      dropped = [],
+      damaged = [],
+    }: Partial<Catalog> = row ? JSON.parse(fromUtf8(row)) : {};
     this.#state = verified;
     this.#last = last;
     this.#dropped = [...dropped];
@@ -88,6 +96,7 @@ export class LocalIndexes {
     this.#isSettled = false;
     this.#parts.cache.trim(0);
     this.#byDefinition.clear();
+    for (const definition of damaged) this.damaged.add(definition);
     for (const saved of indexes) this.#keep(saved);
     return this.#byDefinition;
   }
@@ -100,7 +109,7 @@ export class LocalIndexes {
 
   #save(): void {
     const indexes = [...this.#kept.values()].map(({ definition, prefix, after }) => ({ definition, prefix, after }));
-    const catalog: Catalog = { last: this.#last, indexes, dropped: this.#dropped };
+    const catalog: Catalog = { last: this.#last, indexes, dropped: this.#dropped, damaged: [...this.damaged] };
     this.#parts.rows.set(this.#objects.verified.indexPrefix, utf8(JSON.stringify(catalog)));
     this.#isSettled = false;
   }
@@ -115,6 +124,20 @@ export class LocalIndexes {
     return this.#kept.get(definition)?.after === null;
   }
 
+  /** Undefined while it is being built. */
+  complete(definition: string): KeptIndex | undefined {
+    return this.has(definition) ? this.#kept.get(definition) : undefined;
+  }
+
+  get wanted(): ReadonlySet<string> {
+    return this.#wanted ?? new Set();
+  }
+
+  repaired(definition: string): void {
+    this.damaged.delete(definition);
+    this.#save();
+  }
+
   /** From the next {@link run} on, these are built and all others removed. Until the first call, the stored ones stay. */
   want(definitions: Iterable<string>): void {
     this.#wanted = new Set(definitions);
@@ -126,6 +149,7 @@ export class LocalIndexes {
     const index = this.#kept.get(definition);
     if (!index) return;
     this.#damaged++;
+    this.damaged.add(definition);
     this.#drop(index);
   }
 
@@ -136,7 +160,7 @@ export class LocalIndexes {
   }
 
   /** Undefined if the index is damaged. */
-  #using<Result>(index: KeptIndex, work: () => Result): Result | undefined {
+  using<Result>(index: KeptIndex, work: () => Result): Result | undefined {
     try {
       return work();
     } catch (error) {
@@ -148,15 +172,15 @@ export class LocalIndexes {
 
   /** Call when the verified state has the new version. */
   verified(object: string, before: string | null, after: string): void {
-    for (const index of this.#kept.values()) this.#using(index, () => index.verified(object, before, after));
+    for (const index of this.#kept.values()) this.using(index, () => index.verified(object, before, after));
   }
 
   /** The pages as they would be in that state, or as they are verified. Valid during this step. */
   pagesAt(state = VERIFIED): ReadPage {
     return (definition, page) => {
       const index = this.#kept.get(definition);
-      if (index?.after !== null) return undefined;
-      return this.#using(index, () => (state === VERIFIED ? index : index.at(state))?.get(page));
+      if (index?.after !== null || index.isDoubted) return undefined;
+      return this.using(index, () => (state === VERIFIED ? index : index.at(state))?.get(page));
     };
   }
 
@@ -211,7 +235,7 @@ export class LocalIndexes {
     for (const key of keys)
       for (const index of builds)
         if (kept.get(index.definition) === index)
-          this.#using(index, () => index.add(key.slice(effect.prefix.length), bytesOf));
+          this.using(index, () => index.add(key.slice(effect.prefix.length), bytesOf));
     for (const index of builds) index.after = last ?? null;
     this.#save();
   }

@@ -155,6 +155,7 @@ export class Scrub {
       return;
     }
     this.#passes += 1;
+    if (!isWanted) replica.audits.scrub(replica);
     this.#pass = {
       number: this.#passes,
       startedAt: step.now,

@@ -98,3 +98,4 @@ export { isByTimeAlone } from "./strikes.ts";
 export { failureModeOf } from "./verified-failures.ts";
 export { needsPin, pinOf } from "./pinning.ts";
 export type { PinOrder } from "./state.ts";
+export { generationOf } from "./misbehaviour/accusations.ts";

@@ -24,7 +24,7 @@ const attackedBy =
   });
 
 /** Asks, with each query's ticket, for an object of a type that the query can reach. */
-const probing: SeededAdversaryFactory = ({ send }) => ({
+export const probing: SeededAdversaryFactory = ({ send }) => ({
   id: "S-probe",
   title: "fetches of an object that no reference leads to",
   bendArrival(_from, message) {
@@ -38,7 +38,7 @@ const probing: SeededAdversaryFactory = ({ send }) => ({
 });
 
 /** No checker sees messages, so a replica that serves the object ends the run here. */
-const watchingFetches: WrapCore = (core, server, component) =>
+export const watchingFetches: WrapCore = (core, server, component) =>
   component !== "state-replica"
     ? core
     : new Proxy(core, {

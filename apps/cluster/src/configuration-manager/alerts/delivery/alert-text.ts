@@ -45,6 +45,7 @@ function headline(event: FeedEvent): string {
     case "worker.attempt":
       return `${event.server}: code of ${event.operation ?? "the application"} tried ${event.act} (${event.target})`;
     case "storage.damage":
+      if (event.index !== undefined) return `${event.server}: damage ${event.state} in ${event.index}`;
       return `${event.server}: journal corruption ${event.state} at record ${event.record}${event.object === null ? "" : ` (${event.object}, version ${event.version})`}`;
     case "quarantine.added":
       return `Request ${event.heldUntil ? "held for review" : "quarantined"}: ${event.title} from ${event.client} at ${event.host} ${checkFailure(event)}`;

@@ -3,22 +3,22 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import {
   type ContractJson,
+  definitionOf,
   IndexAudit,
-  type IndexDifference,
   type ObjectContract,
   partsOf,
 } from "@redoubt/application/internal";
-import { isAbsent, parseStored } from "@redoubt/shared";
+import { INDEX_EXAMPLES_MAX, type IndexDifference, isAbsent, parseStored } from "@redoubt/shared";
 import type { HistoryCursor } from "../history/stream-types.ts";
 import { titleOf } from "../versions/bundle-store.ts";
 import { CounterAudit } from "../versions/counter-audit.ts";
 import { Upgrader } from "../versions/current-values.ts";
 import type { ExportParts } from "./exports.ts";
+import { type AuditSources, auditOnReplicas, type ReplicaAudit } from "./replica-audits.ts";
 
 const PAGES_PER_READ = 256;
-const EXAMPLES_MAX = 20;
 
-export type VerificationParts = Omit<ExportParts, "timeline">;
+export type VerificationParts = Omit<ExportParts, "timeline"> & AuditSources;
 
 export interface VerifiedIndex {
   type: string;
@@ -28,10 +28,12 @@ export interface VerifiedIndex {
   title: string;
   /** The number of objects of its type. */
   objects: number;
-  /** Empty if it agrees with them. */
-  differences: (IndexDifference | "counters" | "objects")[];
+  /** Empty if it agrees with them. `unchecked`: no replica has checked its pages, or one stopped while it did. */
+  differences: (IndexDifference | "counters" | "objects" | "unchecked")[];
   /** Some of the objects concerned. */
   examples: string[];
+  /** For an index that each replica keeps itself. */
+  replicas?: ReplicaAudit[];
 }
 
 /** Yields its progress after each read. */
@@ -69,11 +71,31 @@ export class Verification {
         const { kind, stored } = audit.part;
         const title = titleOf({ ...audit.part, type: type.type });
         yield* this.#readIndex(audit, title);
-        verified.push({ type: type.type, kind, stored, title, objects, ...audit.result });
+        const found = { type: type.type, kind, stored, title, objects, ...audit.result };
+        const isLocal = kind === "index" && type.indexes?.[stored]?.local;
+        verified.push(isLocal ? yield* this.#askReplicas(definitionOf(type, stored), found) : found);
       }
       if (type.predicates) verified.push(yield* this.#checkPredicates(type));
     }
     return [...verified, ...(yield* this.#checkCounters(types.map(({ type }) => type)))];
+  }
+
+  async *#askReplicas(definition: string, found: VerifiedIndex): Steps<VerifiedIndex> {
+    const audits = auditOnReplicas(this.#parts, definition);
+    let step = await audits.next();
+    for (; !step.done; step = await audits.next())
+      yield `${found.title}: ${step.value} replicas are checking their pages`;
+    const replicas = step.value;
+    const results = replicas.map(({ result }) => result);
+    const isUnchecked = results.includes("interrupted") || results.every((result) => result === "absent");
+    const differences = new Set([...found.differences, ...replicas.flatMap((each) => each.differences)]);
+    const examples = new Set([...found.examples, ...replicas.flatMap((each) => each.examples)]);
+    return {
+      ...found,
+      differences: isUnchecked ? [...differences, "unchecked"] : [...differences],
+      examples: [...examples].sort().slice(0, INDEX_EXAMPLES_MAX),
+      replicas,
+    };
   }
 
   async *#checkPredicates(type: ObjectContract): Steps<VerifiedIndex> {
@@ -83,7 +105,8 @@ export class Verification {
       const rows = page.flatMap(([object, bytes]) =>
         bytes === null || isAbsent(bytes) ? [] : [[object, bytes] as const],
       );
-      const violation = wrong.length < EXAMPLES_MAX && (await this.#upgrader.violation(this.#contract, type, rows));
+      const violation =
+        wrong.length < INDEX_EXAMPLES_MAX && (await this.#upgrader.violation(this.#contract, type, rows));
       if (violation) wrong.push(violation.object);
       objects += rows.length;
       yield `${type.type}: ${objects} objects checked`;
@@ -100,7 +123,7 @@ export class Verification {
       const { name, holders: type, rows, field } = counter;
       if (!types.includes(type) && !types.includes(rows)) continue;
       const audit = new CounterAudit(sources, counter);
-      const examples = (yield* audit.compare(this.cursor)).slice(0, EXAMPLES_MAX);
+      const examples = (yield* audit.compare(this.cursor)).slice(0, INDEX_EXAMPLES_MAX);
       const differences = examples.length > 0 ? ["counters" as const] : [];
       const title = `invariant ${name} (${field} of ${type})`;
       verified.push({ type, kind: "invariant", stored: name, title, objects: audit.counted, differences, examples });

@@ -22,8 +22,9 @@ function filled(step = 'currency: "EUR", iban: "DE" + old.id') {
   for (let id = 100; id < 140; id++) write(id, "null");
   const applications = { current: hash, contracts: [contract], contractOf: () => contract };
   const jobs = new TestJobs();
+  const state = { replicas: [], auditIndex: () => expect.unreachable() };
   const deployment = { isRunning: false };
-  const parts = { ...accounts, applications, jobs, log: pino({ enabled: false }), hasTraffic: () => false };
+  const parts = { ...accounts, applications, jobs, log: pino({ enabled: false }), hasTraffic: () => false, state };
   const verifications = new Verifications({ ...parts, isDeploying: () => deployment.isRunning });
   verifications.jobs.open();
   const verify = async (meanwhile?: (id: string) => unknown) => {

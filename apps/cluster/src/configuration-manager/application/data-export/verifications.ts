@@ -1,4 +1,5 @@
 /** Runs verifications of the indexes as jobs, and keeps their results in memory. The next manager repeats a running one. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { cancelled, done, failed, type Job, type Status } from "../../cluster/jobs/job.ts";
@@ -17,7 +18,7 @@ const RESUME_MS = 120_000;
 const askedSchema = z.object({ types: z.array(z.string()).readonly().optional() });
 type Asked = z.infer<typeof askedSchema>;
 
-interface Parts extends VerificationParts, BaseParts<"log"> {
+interface Parts extends Omit<VerificationParts, "clock" | "sleep">, BaseParts<"log"> {
   readonly jobs: JobRunner;
   readonly isDeploying: () => boolean;
   readonly hasTraffic: () => boolean;
@@ -89,7 +90,7 @@ export class Verifications {
     if (isDeploying() || applications.current !== current) return undefined;
     const contract = applications.contractOf(current);
     const types = asked.types ? chosenTypes(contract, asked.types) : Object.values(contract.objects);
-    return new Verification(this.#parts, cursor, types);
+    return new Verification({ ...this.#parts, clock: this.#parts.jobs.clock, sleep }, cursor, types);
   }
 
   #attach(job: Job<Asked>, run: Verification): void {
@@ -139,7 +140,13 @@ export class Verifications {
 }
 
 function describe(indexes: readonly VerifiedIndex[]): string {
-  const wrong = indexes.filter(({ differences }) => differences.length > 0).map(({ title }) => title);
-  if (wrong.length === 0) return `all ${indexes.length} agree with the objects`;
-  return `${wrong.length} of ${indexes.length} differ from the objects: ${wrong.join(", ")}`;
+  const titlesWith = (isMeant: (difference: string) => boolean): string[] =>
+    indexes.filter(({ differences }) => differences.some(isMeant)).map(({ title }) => title);
+  const [wrong, unchecked] = [titlesWith((each) => each !== "unchecked"), titlesWith((each) => each === "unchecked")];
+  if (wrong.length > 0) return `${wrong.length} of ${indexes.length} differ from the objects: ${wrong.join(", ")}`;
+  if (unchecked.length > 0) return `the replicas did not finish checking ${unchecked.join(", ")}`;
+  const absent = indexes.flatMap(({ replicas = [] }) => replicas.filter(({ result }) => result === "absent"));
+  const except =
+    absent.length > 0 ? `; not checked on ${[...new Set(absent.map(({ server }) => server))].join(", ")}` : "";
+  return `all ${indexes.length} agree with the objects${except}`;
 }

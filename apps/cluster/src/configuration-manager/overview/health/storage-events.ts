@@ -11,12 +11,15 @@ const KNOWN_MAX = 10_000;
 /** Damaged records remembered per server, until they are repaired. */
 const OPEN_MAX = 4_096;
 
+const placeOf = (record: number): string =>
+  record < 0 ? "its snapshot or journal does not match its checksums" : `record ${record} of its journal`;
+
 export class StorageEvents {
   readonly #feed: ManagerFeed;
   readonly #incidents: Incidents;
   readonly #nodeOf: (server: ServerName) => string;
   readonly #known = new Set<string>();
-  readonly #open = new Map<ServerName, Set<number>>();
+  readonly #open = new Map<ServerName, Set<number | string>>();
 
   constructor(feed: ManagerFeed, incidents: Incidents, nodeOf: (server: ServerName) => string) {
     this.#feed = feed;
@@ -34,7 +37,7 @@ export class StorageEvents {
     }
   }
 
-  #report(server: ServerName, { state, record, object, version, at }: DamageEvent): void {
+  #report(server: ServerName, { state, record, object, version, index, at }: DamageEvent): void {
     void this.#feed.record({
       kind: "storage.damage",
       severity: state === "found" ? "warning" : "notice",
@@ -44,12 +47,13 @@ export class StorageEvents {
       version,
       node: this.#nodeOf(server),
       object: object === "" ? null : object,
+      ...(index !== undefined && { index }),
       seenAt: new Date(at).toISOString(),
     });
     const open = this.#open.get(server) ?? new Set();
     this.#open.set(server, open);
-    if (state === "found" && open.size < OPEN_MAX) open.add(record);
-    else open.delete(record);
+    if (state === "found" && open.size < OPEN_MAX) open.add(index ?? record);
+    else open.delete(index ?? record);
     const key = `disk-damage:${server}`;
     if (state === "found") {
       void this.#incidents.report({
@@ -58,10 +62,15 @@ export class StorageEvents {
         title: `${server} found corrupt data on its disk`,
         severity: "warning",
         subject: server,
-        text: record < 0 ? "its snapshot or journal does not match its checksums" : `record ${record} of its journal`,
-        evidence: { record, object, version },
+        text: index === undefined ? placeOf(record) : `${index} differs from the objects, and is being built again`,
+        evidence: index === undefined ? { record, object, version } : { index },
       });
     } else if (open.size === 0)
-      void this.#incidents.close(key, "all corrupt records were repaired from other replicas");
+      void this.#incidents.close(
+        key,
+        index === undefined
+          ? "all corrupt records were repaired from other replicas"
+          : "the index was built again from the objects",
+      );
   }
 }

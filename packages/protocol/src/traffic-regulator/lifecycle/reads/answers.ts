@@ -1,7 +1,8 @@
 /** Takes the answers to a round of derived reads, releases what they decide, and asks further members if they disagree. */
 import type { Digest, PrimaryIsMessage, ReadAnswerMessage, ReadResult, ServerName } from "@redoubt/shared";
 import { digestReply } from "../../../digests.ts";
-import { noteMisbehaviour } from "../../attribution/index.ts";
+import { generationOf, needsPin, noteMisbehaviour } from "../../attribution/index.ts";
+import { sendTo } from "../../context.ts";
 import { note, type PendingRequest } from "../../logs/index.ts";
 import { advance } from "../advance.ts";
 import { attestedWork } from "../release/work.ts";
@@ -99,13 +100,26 @@ function release(regulator: LifecycleContext, round: Round, read: OpenRead, resu
 }
 
 /** Only another reply is a lie: a correct member's thread may time out where the others' does not. */
-function accuseDissenters(regulator: LifecycleContext, { domain }: Round, read: OpenRead, digest: Digest): void {
-  for (const [member, result] of read.results)
-    if (result.kind === "reply" && result.digest !== digest) {
-      const detail = "its reply to a derived read differs from that of t+1 replicas";
-      accuse(regulator, read.request, member, detail, domain.faultsTolerated > 0);
-    }
+function accuseDissenters(regulator: LifecycleContext, round: Round, read: OpenRead, digest: Digest): void {
+  const { request } = read;
+  for (const [member, result] of read.results) {
+    const isOther = result.kind === "reply" && result.digest !== digest;
+    const mayBeDamage = (isOther || isOfPages(result)) && needsPin(regulator, request);
+    if (mayBeDamage) sendTo(regulator, "state-replica", member, { kind: "doubtIndexes" });
+    if (!isOther) continue;
+    const detail = "its reply to a derived read differs from that of t+1 replicas";
+    const generation = generationOf(regulator.wanted, member);
+    if (
+      mayBeDamage &&
+      regulator.lifecycle.reads.doubts.excuses(member, generation, round.startedAt, regulator.step.now)
+    )
+      accuse(regulator, request, member, `${detail}, so it checks its indexes`, false, "corrupt-copy");
+    else accuse(regulator, request, member, detail, round.domain.faultsTolerated > 0);
+  }
 }
+
+/** A malformed page, or an entry without its object, makes a read throw. */
+const isOfPages = (result: ReadResult): boolean => result.kind === "failed" && result.check === "thrown";
 
 function accuse(
   regulator: LifecycleContext,
@@ -113,7 +127,8 @@ function accuse(
   server: ServerName,
   detail: string,
   proven: boolean,
+  act: "forged-reply" | "corrupt-copy" = "forged-reply",
 ): void {
   const who = { server, component: "state-replica", reporter: regulator.settings.self } as const;
-  noteMisbehaviour(regulator, { ...who, act: "forged-reply", requestId, attempt: 0, detail, proven });
+  noteMisbehaviour(regulator, { ...who, act, requestId, attempt: 0, detail, proven });
 }

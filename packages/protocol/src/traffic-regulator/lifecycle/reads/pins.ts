@@ -16,7 +16,7 @@ import type { AskedPin, PinQuestion } from "./state.ts";
 /** Questions that the members work on at a time. */
 const ASKED_MAX = 64;
 /** The first timeout of a question, and the first pause after all members have answered in vain. Both double. */
-const TIMEOUT_MS = 200;
+const TIMEOUT_MS = 175;
 const PAUSE_MS = 10;
 const DOUBLINGS_MAX = 4;
 

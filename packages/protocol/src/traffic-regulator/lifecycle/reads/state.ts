@@ -4,6 +4,7 @@ import { AdaptiveTimeout } from "../../../adaptive-timeout.ts";
 import type { PinOrder } from "../../attribution/index.ts";
 import type { Domain } from "../../leases/index.ts";
 import type { PendingRequest } from "../../logs/index.ts";
+import { Doubts } from "./doubts.ts";
 import { ReadPoints } from "./read-points.ts";
 
 /** The other members and the masters are asked when answers are missing for this long. */
@@ -63,6 +64,7 @@ export class DerivedReads {
   /** The pins that were agreed on in this step. */
   readonly pins = new Map<object, { readonly domain: Domain; readonly version: string; readonly pin: Pin }>();
   pinsWakeAt = Number.POSITIVE_INFINITY;
+  readonly doubts = new Doubts();
   readonly points = new ReadPoints();
   readonly rounds = new Map<string, Round>();
   readonly timeout = new AdaptiveTimeout(LATE_MS);

@@ -1,6 +1,7 @@
-import { type ObjectContract, StoredData } from "@redoubt/application/internal";
+import { compileContract, type ObjectContract, StoredData, withLocalIndexes } from "@redoubt/application/internal";
 import { composeStored, parseStored, REHASH_OPERATION } from "@redoubt/shared";
 import { expect, test } from "vitest";
+import { z } from "zod";
 import type { HistoryChange } from "../../history/stream-types.ts";
 import { MemoryCluster, VERSION } from "../testing/memory-cluster.test-support.ts";
 import { countsOf } from "../views.ts";
@@ -103,4 +104,35 @@ test("a request is redone on the version of its first redo, also if that has oth
   const planner = new Planner(emptyPlan({ ...start, version: "rolled back" }), ports);
   await planner.take({ changes: [mint as HistoryChange], cursor: "9.0" });
   expect([...ranOn]).toEqual(["fixed"]);
+});
+
+test("a journalled read of a local index is not repeated", async () => {
+  const { ports } = new MemoryCluster();
+  const access = [{ query: "row", as: "rows" }] as const;
+  const list = { title: "List", readOnly: true, input: z.object({}), output: z.null(), access };
+  const row = { key: "{id}", schema: z.object({ rank: z.int() }), indexes: { all: { order: ["rank"] } } };
+  const compiled = compileContract({
+    name: "rows",
+    title: "Rows",
+    version: 1,
+    derived: true,
+    objects: { row },
+    operations: { list },
+  });
+  const contract = withLocalIndexes(compiled.ok ? compiled.value : expect.unreachable());
+  const versionOf = () => ({ ...VERSION, contract, data: new StoredData(contract) });
+  const bytes = '{"rank":1}';
+  const removed = {
+    ...setting("removed", null, ""),
+    writes: [{ object: "row/1", number: 1, before: null, after: bytes }],
+  };
+  const read = {
+    ...removed,
+    requestId: "read",
+    operation: "list",
+    reads: [{ object: "row/1", number: 1, bytes }],
+    writes: [],
+  };
+  const { plan } = await planWithout(removed, [read as HistoryChange], { ...ports, versionOf });
+  expect(plan.requests.map(({ requestId }) => requestId)).toEqual(["removed"]);
 });

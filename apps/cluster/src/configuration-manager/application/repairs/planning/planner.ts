@@ -7,6 +7,7 @@ import {
   CREDENTIAL,
   isAccountObject,
   isIndexObject,
+  needsPin,
   type ObjectContract,
   operationOf,
   type RepairInput,
@@ -207,7 +208,7 @@ export class Planner {
     }
     const settleCredentials = this.#keepCredentials(change);
     if (this.#redone.has(change.requestId) || this.#kept.has(change.requestId)) await this.#reexecute(change);
-    else if (!isAffected()) this.state.pass(change);
+    else if (!isAffected() || this.#isPinnedRead(change)) this.state.pass(change);
     else if (!(await this.#stands(change))) await this.#reexecute(change);
     settleCredentials?.();
   }
@@ -356,6 +357,12 @@ export class Planner {
           throw new AdministrationError("refused", `The repaired state does not fit a later index: ${result.detail}.`);
         state.replace({ writes: [] }, [...own, ...result.writes], by);
       }
+  }
+
+  /** It is in the history only because a member was silent. It changed nothing, and only replicas can repeat its queries. */
+  #isPinnedRead(change: HistoryChange): boolean {
+    const { contract } = this.#recordedVersion(change);
+    return needsPin(contract, operationOf(contract, change.operation));
   }
 
   #recordedVersion({ applicationVersion }: HistoryChange): Version {
