@@ -52,8 +52,8 @@ class Cluster {
       membership: { find: (name) => this.views.get(name) } as ServiceMonitorParts["membership"],
       degrees: {
         statusOf: (component: ServerComponent) => ({
-          ...degreeStatus(component, of(component).length, 0, true),
-          quorum: degreeStatus(component, COUNTS[component as keyof typeof COUNTS], 0, true).quorum,
+          ...degreeStatus(component, of(component).length, 0, { collocated: true }),
+          quorum: degreeStatus(component, COUNTS[component as keyof typeof COUNTS], 0, { collocated: true }).quorum,
         }),
         faultsToleratedMeanwhile: () => this.toleratedMeanwhile,
         surge: { has: () => false },
