@@ -41,7 +41,14 @@ export const boundaries = [
   {
     folder: "packages/database/",
     ours: ["@redoubt/shared"],
-    external: ["prisma", "@prisma/client", "@prisma/adapter-pg", "@prisma/schema-engine-wasm", "pg"],
+    external: [
+      "prisma",
+      "@prisma/client",
+      "@prisma/adapter-pg",
+      "@prisma/driver-adapter-utils",
+      "@prisma/schema-engine-wasm",
+      "pg",
+    ],
     node: true,
   },
   {

@@ -38,7 +38,7 @@ export const SLOW_UNIT_TESTS = [
   "packages/application/src/test-kit/cases/scenarios.test.ts",
   "packages/database/src/dump.test.ts",
   "packages/database/src/failures.test.ts",
-  "packages/database/src/manager/audit.test.ts",
+  "packages/database/src/manager/audit/audit.test.ts",
   "packages/database/src/master/master-store.test.ts",
   "packages/database/src/master/retention.test.ts",
   "packages/database/src/migrate.test.ts",

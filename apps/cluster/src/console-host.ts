@@ -14,7 +14,7 @@ import { createLogger } from "./adapters/logging/index.ts";
 import { DatabaseKeeper } from "./adapters/postgres/index.ts";
 import { engineFlags } from "./engine-flags.ts";
 import { inheritedEnvironment, readServerEnvironment } from "./env.ts";
-import { collectGarbage } from "./runtime/collect-garbage.ts";
+import { collectGarbage } from "./adapters/collect-garbage.ts";
 import { readableFiles } from "./runtime/data-layout.ts";
 import { externalDatabases } from "./runtime/databases.ts";
 import { recordProcess } from "./runtime/record-process.ts";

@@ -9,7 +9,7 @@ import { parametersOf, TlsSettingError } from "./tls.ts";
 export { type CredentialKind, revokeCredentials } from "./credentials.ts";
 export { isLaterTimeline, STAMP_TABLE, STANDBY } from "./failover/primary.ts";
 export { locationOf } from "./hosts.ts";
-export { repairAuditTimes } from "./manager/audit-times.ts";
+export { repairAuditTimes } from "./manager/audit/audit-times.ts";
 export * from "./stamp.ts";
 export { ignoredParameters } from "./tls.ts";
 

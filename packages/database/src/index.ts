@@ -14,8 +14,8 @@ export type {
 export type { ApiTokenRow } from "./manager/api-tokens.ts";
 export type { AttributionRow } from "./manager/attributions.ts";
 export type { StoredPayload } from "./manager/copies.ts";
-export type { AuditResult, AuditRowWithResult, AuditSearch } from "./manager/audit.ts";
-export { auditHash, type AuditRow } from "./manager/audit-chain.ts";
+export type { AuditResult, AuditRowWithResult, AuditSearch } from "./manager/audit/audit.ts";
+export { auditHash, type AuditRow } from "./manager/audit/audit-chain.ts";
 export * from "./manager/clients.ts";
 export * from "./manager/degrees.ts";
 export type { DeletionKey, DeletionRow, SearchPosition } from "./manager/deletions.ts";

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { collectGarbage } from "../runtime/collect-garbage.ts";
+import { collectGarbage } from "../adapters/collect-garbage.ts";
 import { collectWhenIdle } from "./tidy.ts";
 
 afterEach(() => void vi.useRealTimers());

@@ -5,7 +5,7 @@
  * server would count as down.
  */
 import { busyShareSinceLast } from "../runtime/busy-share.ts";
-import { collectGarbage } from "../runtime/collect-garbage.ts";
+import { collectGarbage } from "../adapters/collect-garbage.ts";
 import { inStep } from "../runtime/in-step.ts";
 import { watchSpareCpu } from "../runtime/spare-cpu.ts";
 

@@ -15,7 +15,7 @@ import {
   prepareAcceptance,
   useNativeSha256,
 } from "@redoubt/application/internal";
-import { collectGarbage } from "../runtime/collect-garbage.ts";
+import { collectGarbage } from "../adapters/collect-garbage.ts";
 import { SourcePlaces } from "./source-places.ts";
 import { type PostedTest, type PostedTests, storedRecordOf } from "./test-messages/posted-tests.ts";
 import { ReceivedVersions } from "./test-messages/thread-versions.ts";

@@ -1,5 +1,5 @@
 /** The idempotency keys of administrative changes. The caller encrypts what is stored under them. */
-import { isEqual } from "./audit-chain.ts";
+import { isEqual } from "./audit/audit-chain.ts";
 import { Repository } from "./repository.ts";
 
 export interface IdempotencyKeyId {

@@ -1,13 +1,12 @@
 import { expect, test } from "vitest";
 import type { StoreMemory } from "../../adapters/store/disk-store.ts";
-import { engineFlags } from "../../engine-flags.ts";
+import { HEAP_GROWTH } from "../../engine-flags.ts";
 import { executionShares, masterShares, replicaShares } from "./memory-budgets.ts";
 
 const BUDGET = 100 * 2 ** 20;
-const percent = /--heap-growing-percent=(\d+)/.exec(engineFlags("state-replica").join())?.[1];
 
-test.skipIf(percent === undefined)("the shares fit their budget when the heap has grown as far as V8 lets it", () => {
-  const grown = (liveBytes: number) => liveBytes * (1 + Number(percent) / 100);
+test("the shares fit their budget when the heap has grown as far as V8 lets it", () => {
+  const grown = (liveBytes: number) => liveBytes * HEAP_GROWTH;
   const ofStore = ({ commitBytes, bufferBytes }: StoreMemory) => 2 * (grown(commitBytes) + bufferBytes);
   const [replica, master, execution] = [replicaShares(BUDGET), masterShares(BUDGET), executionShares(BUDGET)];
   const peaks = [

@@ -1,9 +1,9 @@
 import pg from "pg";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { usePostgres } from "../testing/postgres.test-support.ts";
+import { usePostgres } from "../../testing/postgres.test-support.ts";
 import type { AuditSearch } from "./audit.ts";
 import { auditHash } from "./audit-chain.ts";
-import { type ManagerStore, openManagerStore } from "./store.ts";
+import { type ManagerStore, openManagerStore } from "../store.ts";
 
 const postgres = usePostgres();
 let store: ManagerStore;

@@ -2,7 +2,7 @@
  * Earlier releases stored times shifted by the offset of an external server's time zone, and shifted them back when reading.
  * Read correctly, such an audit entry no longer matches its hash. The hash also proves which time is the true one.
  */
-import { connectClient } from "../connection.ts";
+import { connectClient } from "../../connection.ts";
 import { type AuditRow, auditHash, isEqual } from "./audit-chain.ts";
 
 const pageSize = 1_000;

@@ -2,7 +2,7 @@
  * Deletes the manager's records of finished things once they are old. A record stays while a remaining one refers to it, so
  * that no page shows half of a story. The audit log, the history of rules, clients and tokens are never deleted.
  */
-import { Repository } from "./repository.ts";
+import { Repository } from "../repository.ts";
 
 /** How long the manager keeps resolved incidents, sent alerts, decided requests, and ended blocks and signatures. @limit Administration */
 export const RECORDS_KEPT_MS = 400 * 86_400_000;

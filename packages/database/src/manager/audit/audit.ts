@@ -3,11 +3,11 @@
  * be appended to, redacted and verified. Truncation leaves a valid chain, so to detect it, keep a head elsewhere and pass it to
  * `verify`.
  */
-import type { AuditResult, Prisma } from "../generated/manager/client.ts";
+import type { AuditResult, Prisma } from "../../generated/manager/client.ts";
 import { type AuditEntryInput, type AuditRow, auditFault, auditHash, emptyHash, isEqual } from "./audit-chain.ts";
-import { lockForTransaction } from "./locks.ts";
-import { Repository } from "./repository.ts";
-import { indexedLengthMax, storableText } from "./storable.ts";
+import { lockForTransaction } from "../locks.ts";
+import { Repository } from "../repository.ts";
+import { indexedLengthMax, storableText } from "../storable.ts";
 
 const pageSize = 1_000;
 const resultLengthMax = 2_000;

@@ -1,8 +1,8 @@
 import pg from "pg";
 import { expect, onTestFinished, test } from "vitest";
-import { usePostgres } from "../testing/postgres.test-support.ts";
+import { usePostgres } from "../../testing/postgres.test-support.ts";
 import { RECORDS_KEPT_MS } from "./old-records.ts";
-import { openManagerStore } from "./store.ts";
+import { openManagerStore } from "../store.ts";
 
 const postgres = usePostgres();
 const now = new Date("2030-01-01T00:00:00Z");
