@@ -11,7 +11,7 @@ import { inBrowser, logIn, openLive } from "../support/log-in.ts";
 import { open } from "../support/navigation.ts";
 import { expectAccessible } from "../support/test.ts";
 
-const LIMIT_MS = 120_000;
+const LIMIT_MS = 60_000;
 const see = shows.configure({ timeout: LIMIT_MS });
 
 const cluster = useCluster(["--app", join(projectRoot, "examples/accounts"), "--nodes", "3"], "original");
@@ -64,7 +64,9 @@ async function eraseOnTheUsersPage(page: Page): Promise<void> {
   await see(waiting.getByRole("row")).toHaveCount(5);
   await see(waiting).not.toContainText(eve.id);
   await look(page, "waiting");
-  await waiting.getByRole("link", { name: ada.id, exact: true }).first().click();
+  await openLive(page, `${cluster.access.url}/end-users`);
+  await page.getByRole("textbox", { name: "End user" }).fill("ada.new.zq7@example.org");
+  await page.getByRole("button", { name: "Find", exact: true }).click();
   await see(page.getByRole("main")).toContainText("The account was deleted");
   await see(page.getByRole("main")).toContainText("2 deleted objects are waiting");
   await look(page, "end-user");
@@ -138,6 +140,7 @@ check("the command line shows an erased version, and the audit log has no addres
   expect(shown.stdout).toMatch(new RegExp(`change-email by user:${ada.id}[^]*erased at`));
   const audit = JSON.stringify(await cluster.redoubt("audit", "list"));
   expect([audit.includes("erasures.finish"), `${audit}${shown.stdout}`.includes("zq7")]).toEqual([true, false]);
+  expect(await cluster.api.endUsers.find.mutate({ key: "ada.new.zq7@example.org" })).toEqual([]);
   expect(await call("me", {}, eve.token)).toMatchObject({ email: eve.email });
 });
 

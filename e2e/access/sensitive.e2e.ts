@@ -226,8 +226,15 @@ async function candidates(): Promise<object[]> {
 /** They are audited, and return values. */
 const AUDITED = ["state.value", "history.change", "history.object", "repairs.values", "quarantine.payload"];
 
-/** This cluster changes no degree, runs no drill, reviews nothing, and has no mailbox or tour. */
-const WITHOUT_SUBJECT = ["degrees.rollback", "drills.result", "quarantine.job", "senders.mailbox", "tour.show"];
+/** This cluster changes no degree, runs no drill, reviews and erases nothing, and has no mailbox or tour. */
+const WITHOUT_SUBJECT = [
+  "degrees.rollback",
+  "drills.result",
+  "erasures.show",
+  "quarantine.job",
+  "senders.mailbox",
+  "tour.show",
+];
 
 async function liveEvents({ url, key }: Caller): Promise<string> {
   const options = { path: "/live", addTrailingSlash: false, auth: { after: 0 }, transports: ["websocket"] };

@@ -1,6 +1,7 @@
 /** Connects erasure to the history, the contracts, the replicas and the files that it cannot rewrite. */
 import { weakQuorum } from "@redoubt/protocol";
 import { SETTING_DEFAULTS } from "@redoubt/shared";
+import { tryOr } from "../adapters/try-or.ts";
 import { Erasures } from "./application/erasure/erasures.ts";
 import { PersonalTypes } from "./application/erasure/personal-types.ts";
 import type { OutsideCopy } from "./application/erasure/types.ts";
@@ -63,7 +64,13 @@ function personalTypesOf(applications: ApplicationVersions): () => PersonalTypes
     const versions = [current, ...deployed].join();
     const contractOf = (hash: string) => applications.contractOf(hash);
     if (known?.versions !== versions)
-      known = { versions, types: new PersonalTypes(contractOf(current), deployed.map(contractOf)) };
+      known = {
+        versions,
+        types: new PersonalTypes(
+          contractOf(current),
+          deployed.flatMap((hash) => tryOr(() => [contractOf(hash)], [])),
+        ),
+      };
     return known.types;
   };
 }

@@ -108,6 +108,7 @@ const endUsersOf = ({ base, application, security }: Manager, requests: Requests
     requests,
     contract: () => application.applications.contractOf(application.applications.current),
     history: application.storedData.history,
+    state: base.state,
     blocks: security.blocks,
     quarantined: async (principal, limit) => (await base.regulator.readLog("L1", limit, undefined, principal)).entries,
     request: application.effects.requests.request,

@@ -68,7 +68,7 @@ function Search({ fields }: { fields: readonly string[] }) {
       <div aria-live="polite" className="flex flex-col gap-8">
         {principals.length === 0 && search.data?.length === 0 && (
           <Empty title="No end user matches">
-            Enter the whole value, as they registered it. A deleted account is found only by its ID.
+            Enter the whole value, as they registered it. An erased account is found only by its ID.
           </Empty>
         )}
         {principals.map((principal) => (

@@ -144,6 +144,12 @@ test.each<[string, Changes]>([
   expect([messagesOf(strict, bundled(changes)), messagesOf(bundled(changes), strict)]).toEqual([named, named]);
 });
 
+test("a version that no longer keeps a type's history is named", () => {
+  const keeping = bundled({ booking: { keepHistory: true } });
+  expect(messagesOf(keeping, strict)).toEqual(["deleted objects no longer keep their history"]);
+  expect(messagesOf(strict, keeping)).toEqual([]);
+});
+
 const withPolicy = (booking: unknown): Changes => ({ tests: { $policies: { booking } } });
 
 test.each<[string, string, Changes]>([

@@ -71,6 +71,22 @@ describe("following the stream", () => {
     expect(statuses(member, "account/1")).toEqual(["1:verified"]);
   });
 
+  it("knows the last slot that deleted an object", () => {
+    const [member, holder] = [readyMember(), new ToyHolder()];
+    const records = [genesis(holder, 1, 2), holder.change(deposit(1, "a"), { "account/1": null as never })];
+    records.push(holder.change(deposit(2, "b"), { "account/2": 101 }));
+    const seen = records.map((record, at) => {
+      member.change(record);
+      member.decide(slot(4 + at, verified(record)));
+      return [member.core.appliedThrough, member.core.lastDeletionSlot];
+    });
+    expect(seen).toEqual([
+      [4, 0],
+      [5, 5],
+      [6, 5],
+    ]);
+  });
+
   it("fetches a verified change it lacks, one member after the other, and waits meanwhile", () => {
     const member = readyMember();
     const holder = new ToyHolder();

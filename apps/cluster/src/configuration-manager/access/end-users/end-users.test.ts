@@ -1,4 +1,5 @@
 import { compileContract, secret, uniqueName } from "@redoubt/application/internal";
+import { erasureMarker, ZERO_DIGEST } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { recordingPort } from "../../../../fixtures/recording-port.ts";
@@ -57,6 +58,7 @@ function support(parts: Partial<EndUserParts> = {}) {
       valuesAt: async (names) =>
         new Map(names.map((name) => [name, { number: 1, bytes: JSON.stringify(STORED[name]) ?? null }])),
     },
+    state: { objectVersions: async () => ({ versions: [{ slot: 7 }] }) as never },
     blocks: { of: async () => [] },
     requests: {
       show: async (id) =>
@@ -85,6 +87,27 @@ test.each([
 ])("%j finds %j", async (key, expected) => {
   const found = await support().api.find({ key });
   expect(found.map(({ principal, foundBy }) => `${principal} ${foundBy}`)).toEqual(expected);
+});
+
+test.each([
+  ["is deleted", ["member/u1", "$credential/u1"], false, ["user:u1 former email deleted"]],
+  ["is erased", ["member/u1", "$credential/u1"], true, []],
+  ["has another address", [], false, []],
+])("a former address finds an account that %s: %j", async (_, gone, isErased, expected) => {
+  const deleted = [...gone, uniqueName("member", "email", ["ada@example.org"])];
+  const bytesOf = (name: string, cursor: string): string | null => {
+    if (deleted.includes(name) && cursor !== "7.0") return "null";
+    return isErased && cursor === "7.0"
+      ? erasureMarker({ at: 1, digest: ZERO_DIGEST })
+      : (JSON.stringify(STORED[name]) ?? null);
+  };
+  const history: EndUserParts["history"] = {
+    end: async () => "end",
+    valuesAt: async (names, cursor) =>
+      new Map(names.map((name) => [name, { number: 2, bytes: bytesOf(name, cursor) }])),
+  };
+  const found = await support({ history }).api.find({ key: "ada@example.org" });
+  expect(found.map(({ principal, foundBy, login }) => `${principal} ${foundBy} ${login}`)).toEqual(expected);
 });
 
 test("the audit log names the user who was found, and not the address", async () => {

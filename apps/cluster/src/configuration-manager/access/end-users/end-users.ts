@@ -11,6 +11,7 @@ import {
 import {
   isAbsent,
   isEndUser,
+  isErased,
   isUserId,
   LOGOUT_OPERATION,
   parseStored,
@@ -18,8 +19,10 @@ import {
   userPrincipal,
 } from "@redoubt/shared";
 import { AdministrationError, UnconfirmedOrder } from "../../api/actor.ts";
+import { cursorOf } from "../../application/history/cursor.ts";
 import type { History } from "../../application/history/stream-types.ts";
 import { describeReply, type SystemRequests } from "../../effects/system-requests.ts";
+import type { StateLink } from "../../links/state-link.ts";
 import type { Blocks } from "../../quarantine/blocks/blocks.ts";
 import { sanctionsOf } from "./sanctions.ts";
 import type { EndUser } from "./types.ts";
@@ -32,6 +35,7 @@ const QUARANTINED_READ = 100;
 export interface EndUserParts {
   readonly contract: () => ContractJson;
   readonly history: Pick<History, "end" | "valuesAt">;
+  readonly state: Pick<StateLink, "objectVersions">;
   readonly blocks: Pick<Blocks, "of">;
   readonly requests: { show(requestId: RequestId): Promise<{ readonly client: string }> };
   /** The newest entries of a principal in L1. */
@@ -106,18 +110,44 @@ export class EndUsers {
     );
   }
 
+  /** A deleted account is found until its values are erased, so that somebody who asks for that can be helped. */
   async #byFields({ type, idField }: UserType, text: string): Promise<Match[]> {
     const fieldsByObject = new Map<string, string>();
+    const former = new Set<string>();
     if (idField !== undefined)
       for (const key of spellingsOf(text)) fieldsByObject.set(objectName(type.type, key), keyFieldOf(type));
-    for (const entry of uniqueEntriesOf(type))
-      for (const key of (await this.#read(holdersOf(type, entry, text))).values())
-        fieldsByObject.set(`${type.type}/${String(key)}`, entry.fields.join(", "));
-    const values = await this.#read([...fieldsByObject.keys()]);
-    return [...fieldsByObject].flatMap(([object, foundBy]) => {
+    for (const entry of uniqueEntriesOf(type)) {
+      const { values, deleted } = await this.#readLast(holdersOf(type, entry, text));
+      for (const [holder, key] of values) {
+        const object = `${type.type}/${String(key)}`;
+        if (deleted.has(holder) && fieldsByObject.has(object)) continue;
+        fieldsByObject.set(object, entry.fields.join(", "));
+        if (deleted.has(holder)) former.add(object);
+        else former.delete(object);
+      }
+    }
+    const { values, deleted } = await this.#readLast([...fieldsByObject.keys()]);
+    return [...fieldsByObject].flatMap(([object, foundBy]): Match[] => {
       const id = idField === undefined ? object.slice(type.type.length + 1) : valueAtPath(values.get(object), idField);
-      return values.has(object) && isUserId(id) ? [{ principal: userPrincipal(id), foundBy, object }] : [];
+      if (!values.has(object) || !isUserId(id)) return [];
+      if (deleted.has(object)) return [{ principal: userPrincipal(id), foundBy: `former ${foundBy}` }];
+      return former.has(object) ? [] : [{ principal: userPrincipal(id), foundBy, object }];
     });
+  }
+
+  /** For a deleted object, the value that it had last, unless that is erased or dropped. */
+  async #readLast(objects: readonly string[]): Promise<{ values: Map<string, unknown>; deleted: Set<string> }> {
+    const { history, state } = this.#parts;
+    const deleted = new Set<string>();
+    const values = await this.#read(objects, deleted);
+    for (const object of deleted) {
+      const [deletion] = (await state.objectVersions(object, 1))?.versions ?? [];
+      const before = deletion && (await history.valuesAt([object], cursorOf(deletion.slot, 0)).catch(unlessDropped));
+      const { bytes = null } = before?.get(object) ?? {};
+      if (bytes !== null && !isAbsent(bytes) && !isErased(bytes))
+        values.set(object, JSON.parse(parseStored(bytes).text));
+    }
+    return { values, deleted };
   }
 
   async #describe({ principal, foundBy, object }: Match, types: readonly UserType[]): Promise<EndUser> {
@@ -153,6 +183,10 @@ export class EndUsers {
     const values = stored.map(([name, { bytes }]) => [name, JSON.parse(parseStored(bytes ?? "null").text)] as const);
     return new Map(values.filter(([, value]) => value !== null));
   }
+}
+
+function unlessDropped(error: unknown): undefined {
+  if (!(error instanceof AdministrationError) || error.code !== "refused") throw error;
 }
 
 const keyFieldOf = ({ key }: UserType["type"]): string => key.replace(/[{}]/g, "");

@@ -17,7 +17,7 @@ export interface EndUserSanction {
 export interface EndUser {
   /** `user:ID`, or `anonymous:ADDRESS`. */
   principal: string;
-  /** `ID`, `reference`, or the names of unique fields. */
+  /** `ID`, `reference`, or the names of unique fields, which for a deleted account follow the word `former`. */
   foundBy: string;
   login: "password" | "identity-provider" | "disabled" | "deleted" | "none";
   /** The application's objects for this user. */

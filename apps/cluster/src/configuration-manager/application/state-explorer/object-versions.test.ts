@@ -33,6 +33,18 @@ const held = (number: number, status: "pending" | "verified" | "invalid", digest
 });
 
 describe("versions of an object", () => {
+  test.each([
+    [[5_000, 5_000, undefined], "1970-01-01T00:00:05.000Z"],
+    [[9e99, 5_000, 5_000], "1970-01-01T00:00:05.000Z"],
+    [[5_000, undefined, undefined], undefined],
+  ])("count as erased only if most replicas agree: %j", (times, erasedAt) => {
+    const described = times.map((time, at) => ({
+      server: `state-replica-${at + 1}`,
+      versions: [{ ...held(1, "verified"), ...(time && { erasedAt: time }) }],
+    }));
+    expect(mergeVersions([stored(1)], described)[0]?.erasedAt).toBe(erasedAt);
+  });
+
   test("are in ascending order, with each replica's copy and their parents", () => {
     const versions = mergeVersions(
       [stored(2), stored(1)],

@@ -1,5 +1,5 @@
 import type { ContractJson } from "@redoubt/application/internal";
-import type { DryRunResult } from "@redoubt/shared";
+import { type DryRunResult, erasureMarker, ZERO_DIGEST } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { MASK } from "./quarantine-payload.ts";
 import { describeChanges, type ReplayView } from "./replay-changes.ts";
@@ -113,4 +113,22 @@ test.each([
   const contract = { objects, operations: { [operation]: { access: [], input: { properties } } } };
   const view = { contracts: [contract as unknown as ContractJson], operation };
   expect(describe({ reply: '{"body":"+99955","status":200}' }, view).reply.body).toBe(body);
+});
+
+test("an erased value or reply is shown as erased, and what is left is still masked", () => {
+  const erased = erasureMarker({ at: 0, digest: ZERO_DIGEST });
+  const shown = '"(erased at 1970-01-01T00:00:00.000Z)"';
+  const writes = [
+    { object: "account/1", before: erased, after: '{"holder":"nobody"}' },
+    { object: "account/2", before: erased, after: "null" },
+    { object: "account/3", before: null, after: erased },
+  ];
+  const { reply, objects } = describe({ reply: erased, writes });
+  expect(reply).toEqual({ status: null, body: shown });
+  const wasErased = { field: "", before: shown, after: null };
+  expect(objects).toEqual([
+    { object: "account/1", change: "changed", fields: [wasErased, { field: "/holder", before: null, after: HIDDEN }] },
+    { object: "account/2", change: "deleted", fields: [wasErased] },
+    { object: "account/3", change: "created", fields: [{ field: "", before: null, after: shown }] },
+  ]);
 });
