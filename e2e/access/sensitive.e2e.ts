@@ -215,6 +215,7 @@ async function candidates(): Promise<object[]> {
     ...(await api.jobs.list.query()).map(({ id }) => ({ id })),
     { backtestId, expression: RULE, email: APPROVER.email, role: "viewer" },
     { component: "state-replica", unit: "count", target: 5 },
+    { selection: { objects: versions.flatMap(({ object }) => (object.startsWith("patient/") ? object : [])) } },
     { changeId: "none", drillId: "none", jobId: "none" },
     ...incidents.map(({ incidentId }) => ({ incidentId })),
     ...["L1", "L2", "L3"].map((log) => ({ log })),
