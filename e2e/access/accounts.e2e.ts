@@ -1,10 +1,10 @@
 /** examples/accounts on a real cluster: its page in a browser, a mail server on loopback, a failover, and erasure. */
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { brotliDecompressSync } from "node:zlib";
 import type { Page } from "@playwright/test";
 import { afterAll, expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { searchFolder } from "../conduit/search.ts";
 import { EffectReceivers } from "../effects/effect-receivers.ts";
 import { call as callOnce, callUntilAnswered } from "../harness/http.ts";
 import { after, check, useCluster, useStoppedCluster } from "../harness/suite.ts";
@@ -41,28 +41,7 @@ async function nextLink(to: string): Promise<string> {
   return /http:\S+/.exec(mail.text.replaceAll("=\r\n", "").replaceAll("=3D", "="))?.[0] ?? "";
 }
 
-/** Also looks into compressed segments (adapters/journal/archive-format.ts). */
-function holds(bytes: Buffer, text: string): boolean {
-  if (bytes.toString("latin1", 64, 72) !== "RDBTARC1") return bytes.includes(text);
-  return Array.from({ length: bytes.readUInt32LE(84) }, (_, block) => 88 + 20 * block).some((row) => {
-    const at = bytes.readUInt32LE(row + 12);
-    return brotliDecompressSync(bytes.subarray(at, at + bytes.readUInt32LE(row + 16))).includes(text);
-  });
-}
-
-function filesWith(folder: string, text: string): string[] {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  return files
-    .map(({ parentPath, name }) => join(parentPath, name))
-    .filter((path) => {
-      try {
-        return holds(readFileSync(path), text);
-      } catch (error) {
-        if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
-        throw error;
-      }
-    });
-}
+const filesWith = (folder: string, text: string): string[] => searchFolder(folder, [text]).found.flat();
 
 async function press(page: Page, button: string, fields: Record<string, string>, shown: string): Promise<void> {
   for (const [label, value] of Object.entries(fields)) await page.getByLabel(label).fill(value);

@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { brotliCompressSync, gzipSync } from "node:zlib";
@@ -51,4 +52,18 @@ test("the search finds a string in every encoding and compressed format, and now
     ["backup/1.archive", "backup/rows.json", ...Object.keys(files).slice(1)],
     [],
   ]);
+});
+
+test("the search finds a string that LevelDB has compressed", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "redoubt-search-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const { ClassicLevel } = createRequire(new URL("../../apps/cluster/package.json", import.meta.url))("classic-level");
+  const store = new ClassicLevel(folder);
+  // The string is then stored as two references to its halves.
+  const halves = `${TEXT.slice(0, 10)} and ${TEXT.slice(10)} `.repeat(50);
+  for (let key = 0; key < 200; key++) await store.put(`key ${key}`, halves + (key === 150 ? TEXT : ""));
+  await store.compactRange("a", "z");
+  await store.close();
+  const [[table = ""] = []] = searchFolder(folder, [TEXT]).found;
+  expect([table.endsWith(".ldb"), readFileSync(join(folder, table)).includes(TEXT)]).toEqual([true, false]);
 });

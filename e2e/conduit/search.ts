@@ -48,6 +48,61 @@ function slotPayloads(bytes: Buffer) {
   return columns.map(([, hex = ""]) => brotliDecompressSync(Buffer.from(hex, "hex")));
 }
 
+function varintAt(bytes: Buffer, from: number): [value: number, next: number] {
+  for (let value = 0, at = from; ; at++) {
+    value += (bytes.readUInt8(at) & 127) * 128 ** (at - from);
+    if (bytes.readUInt8(at) < 128) return [value, at + 1];
+  }
+}
+
+function unsnappy(bytes: Buffer): Buffer {
+  let [size, at] = varintAt(bytes, 0);
+  const plain = Buffer.alloc(size);
+  for (let end = 0; at < bytes.length; ) {
+    const tag = bytes.readUInt8(at++);
+    const [kind, high] = [tag & 3, tag >> 2];
+    const extra = [Math.max(0, high - 59), 1, 2, 4][kind] as number;
+    const number = extra > 0 ? bytes.readUIntLE(at, extra) : high;
+    at += extra;
+    if (kind === 0) {
+      end += bytes.copy(plain, end, at, at + number + 1);
+      at += number + 1;
+    } else {
+      const [length, back] = kind === 1 ? [(high & 7) + 4, (high >> 3) * 256 + number] : [high + 1, number];
+      for (let left = length; left > 0; left--, end++) plain[end] = plain.readUInt8(end - back);
+    }
+  }
+  return plain;
+}
+
+/** The data blocks of a LevelDB table, with the rows that are overwritten or deleted. */
+function tableBlocks(bytes: Buffer): Buffer[] {
+  const blockAt = (handles: Buffer, from: number): Buffer => {
+    const [start, next] = varintAt(handles, from);
+    const end = start + varintAt(handles, next)[0];
+    return bytes[end] === 1 ? unsnappy(bytes.subarray(start, end)) : bytes.subarray(start, end);
+  };
+  const index = blockAt(bytes, varintAt(bytes, varintAt(bytes, bytes.length - 48)[1])[1]);
+  const blocks: Buffer[] = [];
+  for (let at = 0; at < index.length - 4 - 4 * index.readUInt32LE(index.length - 4); ) {
+    const [keyLength, next] = varintAt(index, varintAt(index, at)[1]);
+    const [valueLength, key] = varintAt(index, next);
+    blocks.push(blockAt(index, key + keyLength));
+    at = key + keyLength + valueLength;
+  }
+  return blocks;
+}
+
+/** A running cluster may have removed it. */
+function readIfPresent(path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return Buffer.alloc(0);
+    throw error;
+  }
+}
+
 /** The content itself, and whatever is packed in it. Throws for what looks compressed and cannot be expanded. */
 function* expanded(content: Content): Generator<Content> {
   const { name, bytes } = content;
@@ -58,6 +113,8 @@ function* expanded(content: Content): Generator<Content> {
   yield content;
   if (bytes.toString("hex", 0, 3) === "1f8b08") yield* expanded({ name, bytes: gunzipSync(bytes) });
   else if (bytes.toString("latin1", 64, 72) === "RDBTARC1") yield { name, bytes: Buffer.concat(journalBlocks(bytes)) };
+  else if (bytes.subarray(-8).toString("hex") === "57fb808b247547db")
+    yield { name, bytes: Buffer.concat(tableBlocks(bytes)) };
   else if (name.endsWith(".json")) for (const payload of slotPayloads(bytes)) yield { name, bytes: payload };
 }
 
@@ -72,7 +129,7 @@ export function searchFolder(folder: string, texts: string[]): { found: string[]
   for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue;
     const path = join(entry.parentPath, entry.name);
-    for (const content of expanded({ name: relative(folder, path), bytes: readFileSync(path) })) {
+    for (const content of expanded({ name: relative(folder, path), bytes: readIfPresent(path) })) {
       files.add(content.name);
       bytes += content.bytes.length;
       for (const { forms, names } of searches)

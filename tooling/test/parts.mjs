@@ -87,6 +87,7 @@ const sharingFullParts = [
   { name: "invariants", minutes: 15, e2e: "storage/invariants" },
   { name: "local-indexes", minutes: 10, e2e: "storage/local-indexes" },
   { name: "retention", minutes: 20, e2e: "storage/retention" },
+  { name: "erased-values", minutes: 12, e2e: "storage/erasure" },
   { name: "stores", minutes: 20, e2e: "storage/stores", aliases: ["wipe"] },
   { name: "stored-backups", minutes: 20, e2e: "stored" },
   { name: "torture", minutes: 10, e2e: "torture" },
