@@ -90,7 +90,7 @@ const erased = check("a deleted account's address is in no file after the stated
   const rule = ["moves", 'operation == "change-email"', "--action", "hold"];
   await cluster.redoubt("rule", "add", ...rule, "--mode", "enforce", "--skip-backtest");
   const token = await tokenOf("login", { ...ADA, password: NEW });
-  await until("the rule applies", LIMIT_MS, async () => {
+  const held = await until("the rule applies", LIMIT_MS, async () => {
     const reply = await callOnce({ url: caller.url, key: token }, "change-email", { email: ADA.email });
     return reply.status === 202 ? reply : undefined;
   });
@@ -99,6 +99,7 @@ const erased = check("a deleted account's address is in no file after the stated
     LIMIT_MS,
     () => filesWith(join(cluster.data, "postgres"), ADA.email)[0],
   );
+  await cluster.redoubt("quarantine", "reject", String(held.headers["redoubt-request-id"]));
   await cluster.redoubt("history", "retention", "set", "--max-age", "20s");
   await until("no incident is open", LIMIT_MS, async () => {
     const open = JSON.stringify(await cluster.api.incidents.groups.query({ limit: 9, state: "open" }));

@@ -17,14 +17,17 @@ test("old output of the application is blanked, and the log stays valid JSON", a
   expect(erased).toEqual([{ ...lines[0], text: "" }, { ...lines[1], text: "" }, lines[2]]);
 });
 
-test("an erasure blanks the output of its requests and the mails to its recipients, and nothing else", async () => {
+test("an erasure blanks the output of its requests and of dry runs, and the mails to its recipients, and nothing else", async () => {
   const folder = mkdtempSync(join(tmpdir(), "redoubt-logs-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, "configuration-manager-1.log");
-  const output = ["a", "b"].map((digit) => ({ requestId: digit.repeat(64), text: digit }));
+  const output = ["a".repeat(64), "b".repeat(64), `${"c".repeat(32)}${"d1".repeat(15)}01`].map((requestId) => ({
+    requestId,
+    text: requestId[0],
+  }));
   const mails = ["Äda@example.org", "bob@example.org"].map((to) => ({ text: `To: ${to}\nSubject: Hello` }));
   writeFileSync(file, [...output, ...mails].map((line) => JSON.stringify(line)).join("\n"));
   await eraseLogTexts(folder, { requestIds: ["a".repeat(64)], recipients: ["äda@example.org"] });
   const lines = readFileSync(file, "utf8").split("\n");
-  expect(lines.map((line) => JSON.parse(line).text)).toEqual(["", "b", "", mails[1]?.text]);
+  expect(lines.map((line) => JSON.parse(line).text)).toEqual(["", "b", "", "", mails[1]?.text]);
 });

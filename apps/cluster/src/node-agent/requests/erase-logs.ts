@@ -1,6 +1,7 @@
 /** Blanks what the application wrote to the logs, for retention or an erasure. The lines themselves stay. */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { isDryRunId, type RequestId } from "@redoubt/shared";
 import { z } from "zod";
 import { defineOperation } from "../../runtime/calls/operation.ts";
 
@@ -25,9 +26,12 @@ const READ_BYTES_MAX = 32 * 1024 * 1024;
 export async function eraseLogTexts(folder: string, erasure: LogErasure): Promise<null> {
   const { before = 0 } = erasure;
   const [requestIds, recipients] = [new Set(erasure.requestIds), new Set(erasure.recipients)];
+  // Dry runs repeat and mix the inputs of any callers under IDs of their own, so the output of all of them goes.
+  const isOfRequest = (id: string): boolean =>
+    requestIds.has(id) || (requestIds.size > 0 && isDryRunId(id as RequestId));
   const isErased = (line: string): boolean =>
     Date.parse(/"time":"([^"]{1,40})"/.exec(line)?.[1] ?? "") < before ||
-    requestIds.has(/"requestId":"(\w{64})"/.exec(line)?.[1] ?? "") ||
+    isOfRequest(/"requestId":"(\w{64})"/.exec(line)?.[1] ?? "") ||
     recipients.has(
       /"text":"To: ([^\\"]{1,254})/.exec(Buffer.from(line, "latin1").toString())?.[1]?.toLowerCase() ?? "",
     );
