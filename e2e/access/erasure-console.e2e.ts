@@ -5,7 +5,7 @@ import { type Page, expect as shows } from "@playwright/test";
 import { expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { callUntilAnswered, type Json } from "../harness/http.ts";
-import { check, step, useCluster, useStoppedCluster } from "../harness/suite.ts";
+import { after, check, step, useCluster, useStoppedCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 import { inBrowser, logIn, openLive } from "../support/log-in.ts";
 import { open } from "../support/navigation.ts";
@@ -45,6 +45,7 @@ const people = step(async () => {
 /** `E2E_SCREENSHOTS` names a folder for them. */
 async function look(page: Page, name: string): Promise<void> {
   await expectAccessible(page, name, ["light"]);
+  expect.soft(await page.evaluate(() => document.documentElement.scrollWidth), name).toBe(page.viewportSize()?.width);
   const folder = process.env.E2E_SCREENSHOTS;
   if (folder) await page.screenshot({ path: join(folder, `${name}.png`), fullPage: true });
 }
@@ -86,7 +87,9 @@ async function eraseOnTheUsersPage(page: Page): Promise<void> {
   await see(page.locator("#version")).toContainText("Its value was erased at");
   await see(page.locator("#version")).toContainText(`user:${ada.id}`);
   await look(page, "erased-version");
-  await openLive(page, `${cluster.access.url}/history?object=user/${ada.id}`);
+  await openLive(page, `${cluster.access.url}/history`);
+  await page.getByLabel("Object, or type/").fill(`user/${ada.id}`);
+  await page.getByRole("main").getByRole("button", { name: "Search", exact: true }).click();
   await see(page.getByRole("row", { name: /change-email/ })).toContainText("Erased");
   await look(page, "history");
 }
@@ -131,7 +134,7 @@ const erased = check("an administrator erases one user at once, and another with
   }),
 );
 
-check("the command line shows an erased version, and the audit log has no address", [erased], async () => {
+check("the command line shows an erased version, and the audit log has no address", [after([erased])], async () => {
   const { ada, eve } = await people();
   const { versions } = await cluster.redoubt("state", "show", `user/${ada.id}`);
   expect(versions.map(({ erasedAt }: Json) => erasedAt !== undefined)).toEqual([true, true, false]);
@@ -140,36 +143,43 @@ check("the command line shows an erased version, and the audit log has no addres
   expect(shown.stdout).toMatch(new RegExp(`change-email by user:${ada.id}[^]*erased at`));
   const audit = JSON.stringify(await cluster.redoubt("audit", "list"));
   expect([audit.includes("erasures.finish"), `${audit}${shown.stdout}`.includes("zq7")]).toEqual([true, false]);
+  expect((await cluster.command(["erasure", "run", "--user", ada.id, "--reason", "once more"])).stderr).toContain(
+    "nothing to erase",
+  );
   expect(await cluster.api.endUsers.find.mutate({ key: "ada.new.zq7@example.org" })).toEqual([]);
   expect(await call("me", {}, eve.token)).toMatchObject({ email: eve.email });
 });
 
-check("a replay after a restore erases again, and the period erases what is deleted afterwards", [erased], async () => {
-  const { ada, bob } = await people();
-  const list = JSON.stringify(await cluster.redoubt("erasure", "export"));
-  expect(list).not.toContain("zq7");
-  writeFileSync(file("erasures.json"), list);
-  await cluster.redoubt("down");
-  await restored.redoubt(
-    "backup",
-    "restore",
-    file("with-ada.backup"),
-    "--allow-revoked-credentials",
-    "--port-base",
-    String(restored.portBase),
-  );
-  await restored.start();
-  const erasedOf = async (id: string): Promise<number> =>
-    (await restored.redoubt("state", "show", `user/${id}`)).versions.filter(({ erasedAt }: Json) => erasedAt).length;
-  expect(await erasedOf(ada.id)).toBe(0);
-  const { code, value } = await restored.attempt("erasure", "replay", file("erasures.json"), "--reason", "restored");
-  expect([code, await erasedOf(ada.id)]).toEqual([1, 2]);
-  expect(value.left).toContainEqual(expect.objectContaining({ object: `user/${bob.id}`, why: "restored" }));
-  await restored.redoubt("config", "set", "erasureDelayMs=10s");
-  await call("leave", {}, (await call("login", { email: bob.email, password: "correct horse" })).token);
-  const [deletion] = (await restored.api.erasures.waiting.query({ user: bob.id })).deletions;
-  const done = await until("the period has ended", LIMIT_MS, async () =>
-    (await restored.api.erasures.list.query({ user: bob.id })).find(({ state }) => state === "done"),
-  );
-  expect([done.requestedAt >= (deletion?.dueAt ?? "never"), await erasedOf(bob.id)]).toEqual([true, 1]);
-});
+check(
+  "a replay after a restore erases again, and the period erases what is deleted afterwards",
+  [after([erased])],
+  async () => {
+    const { ada, bob } = await people();
+    const list = JSON.stringify(await cluster.redoubt("erasure", "export"));
+    expect(list).not.toContain("zq7");
+    writeFileSync(file("erasures.json"), list);
+    await cluster.redoubt("down");
+    await restored.redoubt(
+      "backup",
+      "restore",
+      file("with-ada.backup"),
+      "--allow-revoked-credentials",
+      "--port-base",
+      String(restored.portBase),
+    );
+    await restored.start();
+    const erasedOf = async (id: string): Promise<number> =>
+      (await restored.redoubt("state", "show", `user/${id}`)).versions.filter(({ erasedAt }: Json) => erasedAt).length;
+    expect(await erasedOf(ada.id)).toBe(0);
+    const { code, value } = await restored.attempt("erasure", "replay", file("erasures.json"), "--reason", "restored");
+    expect([code, await erasedOf(ada.id)]).toEqual([1, 2]);
+    expect(value.left).toContainEqual(expect.objectContaining({ object: `user/${bob.id}`, why: "restored" }));
+    await restored.redoubt("config", "set", "erasureDelayMs=10s");
+    await call("leave", {}, (await call("login", { email: bob.email, password: "correct horse" })).token);
+    const [deletion] = (await restored.api.erasures.waiting.query({ user: bob.id })).deletions;
+    const done = await until("the period has ended", LIMIT_MS, async () =>
+      (await restored.api.erasures.list.query({ user: bob.id })).find(({ state }) => state === "done"),
+    );
+    expect([done.requestedAt >= (deletion?.dueAt ?? "never"), await erasedOf(bob.id)]).toEqual([true, 1]);
+  },
+);

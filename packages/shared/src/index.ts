@@ -9,7 +9,7 @@ export * from "./encoding/erased-value.ts";
 export * from "./encoding/hexadecimal.ts";
 export * from "./encoding/json-nesting.ts";
 export * from "./encoding/stored-value.ts";
-export * from "./deletions.ts";
+export * from "./deletions/deletions.ts";
 export * from "./events/alert-topics.ts";
 export * from "./events/attempts.ts";
 export * from "./events/attribution.ts";

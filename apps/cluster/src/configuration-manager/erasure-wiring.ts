@@ -25,7 +25,7 @@ export function erasuresOf(
     jobs,
     history,
     link: base.erasure,
-    blockedBy: (servers = base.state.replicas) => blockedBy(base, servers),
+    blockedBy: (servers = base.state.replicas) => blockedBy({ registry, membership: base.membership }, servers),
     holds,
     copies,
     types: personalTypesOf(application.applications),

@@ -62,6 +62,7 @@ export function printErasure(erasure: Erasure): void {
     print(`\nErased${sharedWith > 0 ? `, together with ${sharedWith} other erasures` : ""}:`);
     printCounts(receipt);
     print(`Decided in slot ${slot}, and confirmed at ${erasure.finishedAt} by ${confirmedBy.join(", ")}`);
+    print("The newest version of each object stays, and so does who wrote the erased ones and when.");
     if (undelivered > 0) printAdvice("Undelivered effects stay until their delivery. See: redoubt erasure waiting");
   }
   if (receipt || state === "awaiting-approval") printCopies(erasure.copies);

@@ -63,8 +63,8 @@ function Waiting() {
         {delayMs === null
           ? "Deleted objects are erased only on request."
           : `A deleted object is due after ${formatDuration(delayMs)}, and is erased within another ${formatDuration(passEveryMs ?? 0)}. Until then, a repair can bring it back.`}{" "}
-        The period is the <NameLink href="/settings">setting</NameLink> erasureDelayMs. Deletions before{" "}
-        <Time iso={since} /> are not listed, and are erased only on request.
+        The setting <NameLink href="/settings">erasureDelayMs</NameLink> changes this. Deletions have been recorded
+        since <Time iso={since} />; any earlier ones are erased only on request.
       </p>
       {problem !== null && <Banner tone="warn" title={inert(problem)} className="mb-2" />}
       {total === 0 ? (

@@ -80,7 +80,11 @@ export function Copies({ copies }: Pick<Preview, "copies">) {
         {copies.map(({ kind, name, at }) => (
           <li key={name}>
             {COPY_KINDS[kind]} <span className="break-all font-mono text-xs">{inert(name)}</span>{" "}
-            {at !== null && <Time iso={at} className="text-ink-soft" />}
+            {at !== null && (
+              <span className="whitespace-nowrap text-ink-soft">
+                of <Time iso={at} />
+              </span>
+            )}
           </li>
         ))}
       </ul>

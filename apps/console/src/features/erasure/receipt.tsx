@@ -35,6 +35,7 @@ export function Receipt({ id }: { id: string }) {
     facts.push(["Confirmed by", `${receipt.confirmedBy.join(", ")} (decided in slot ${formatCount(receipt.slot)})`]);
   }
   facts.push(["Objects", <Versions key="objects" {...data} limit={20} />]);
+  if (receipt) facts.push(["Stays", "The newest version of each object, and who wrote the erased ones and when."]);
   if (receipt || state === "awaiting-approval") facts.push(["Still in", <Copies key="copies" {...data} />]);
   return (
     <Section

@@ -45,7 +45,7 @@ export function ObjectPanel({ object }: { object: string }) {
       <PageHeader
         title={<span className="break-all font-mono text-lg">{inert(object)}</span>}
         above={<ParentLink href="/state">State</ParentLink>}
-        sentence={`${object.startsWith("$") ? "A system object, managed by Redoubt. " : ""}Every stored version, with its provenance and each replica's checksum. Versions are never overwritten.`}
+        sentence={`${object.startsWith("$") ? "A system object, managed by Redoubt. " : ""}Every stored version, with its provenance and each replica's checksum. Only an erasure removes a value.`}
         actions={
           <span className="text-ink-faint text-xs">
             {data !== undefined && <AsOf iso={new Date(dataUpdatedAt).toISOString()} />}
@@ -160,7 +160,7 @@ function History({ history, place }: HistoryProps) {
             onSelect={select}
           />
           <Pages
-            shown={`${plural(versions.length, "version")} on this page. Each copy’s checksum was computed from its stored bytes just now.`}
+            shown={`${plural(versions.length, "version")} on this page. Each copy’s checksum was computed from its stored bytes just now${versions.some(({ erasedAt }) => erasedAt) ? ", except where those are erased" : ""}.`}
             first={place.before === "" ? null : addressOfObject(object)}
             firstTitle="Newest"
             next={older === null ? null : `${addressOfObject(object)}?before=${older}`}

@@ -97,7 +97,7 @@ function Others({ others, slot }: OthersProps) {
   return (
     <ul className="flex flex-wrap gap-x-3">
       {others.slice(0, othersShown).map((other) => (
-        <li key={other.object}>
+        <li key={other.object} className="min-w-0 break-all">
           <Link href={addressOfObject(other.object, { ...other, slot })} className={link}>
             {inert(other.object)}
           </Link>

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ChangeRecord } from "./change.ts";
+import type { ChangeRecord } from "../change.ts";
 import { mayAffectErasure } from "./deletions.ts";
 
 test.each([

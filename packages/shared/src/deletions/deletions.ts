@@ -1,7 +1,7 @@
 /** Which changes can start or end an object's wait for erasure (docs/operate/erasure.md). */
-import type { ChangeRecord } from "./change.ts";
-import { isAbsent } from "./encoding/stored-value.ts";
-import { REPAIR_OPERATION } from "./identity/system-principals.ts";
+import type { ChangeRecord } from "../change.ts";
+import { isAbsent } from "../encoding/stored-value.ts";
+import { REPAIR_OPERATION } from "../identity/system-principals.ts";
 
 /** A deletion with the longest prefix for its schema version. */
 const DELETION_LENGTH_MAX = "999999:null".length;
