@@ -48,7 +48,7 @@ export const rowWorkloads = {
   }),
   "rows-remove": ({ numbers }) => ({
     next: () => (numbers.length > 0 ? { operation: "remove", input: { number: numbers.shift() } } : undefined),
-    isRight: (_, body) => body === "{}",
+    isRight: ({ input }, body) => JSON.parse(body).number === input.number,
   }),
   "rows-change": ({ rows, requests = Number.POSITIVE_INFINITY }) => ({
     next() {

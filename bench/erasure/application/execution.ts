@@ -1,9 +1,13 @@
 import { defineExecution } from "@redoubt/application";
-import rows from "../../rows/application/execution.ts";
 import type contract from "./contract.ts";
 
 export default defineExecution<typeof contract>({
-  ...(rows as object as Omit<Parameters<typeof defineExecution<typeof contract>>[0], "remove">),
+  async book(transaction, { shipments }) {
+    for (const row of shipments) await transaction.create(`shipment/${row.number}`, row);
+  },
+  change(transaction, input, { data: { row } }) {
+    if (row) transaction.set(`shipment/${input.number}`, { ...row, ...input });
+  },
   remove(transaction, { number }) {
     transaction.delete(`shipment/${number}`);
   },
