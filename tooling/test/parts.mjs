@@ -122,7 +122,7 @@ const sharingReleaseParts = [
   { name: "upgrade-rolling", minutes: 16, e2e: "deployment/rolling-upgrade" },
   { name: "upgrade-bundle", minutes: 20, lock: RELEASES, e2e: "deployment/stored-bundle" },
   { name: "upgrade-examples", minutes: 10, e2e: "deployment/examples" },
-  { name: "upgrade-indexes", minutes: 15, lock: RELEASES, e2e: "storage/local-indexes" },
+  { name: "upgrade-indexes", minutes: 15, lock: RELEASES, e2e: "storage/moved-indexes" },
   { name: "upgrade-ff5652bd", minutes: 40, lock: RELEASES, e2e: "upgrade", env: { E2E_RELEASE: "ff5652bd" } },
   {
     name: "upgrade-0.2.0",

@@ -244,3 +244,19 @@ test("a view has the rows of its moment in the engine's order, committed or not,
   await Promise.all([view.close(), erasing]);
   expect(order).toEqual(["closed", "erased"]);
 });
+
+test("keys are listed in order, whether or not they are committed", async () => {
+  const put = (...keys: string[]) => {
+    for (const key of keys) store.set(key, Buffer.from(key));
+  };
+  put("a/1", "b/2", "b/5", "c/1");
+  await commit("first");
+  put("b/4", "b/7");
+  const committing = commit("second");
+  put("b/1", "b/3", "b/8", "c/0");
+  const listed: string[] = [];
+  for (let page = ["b/"]; page.length > 0; listed.push(...page))
+    page = await store.keysAfter("b/", page.at(-1) ?? "", 2);
+  await committing;
+  expect(listed).toEqual(["b/1", "b/2", "b/3", "b/4", "b/5", "b/7", "b/8"]);
+});

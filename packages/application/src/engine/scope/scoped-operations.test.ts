@@ -298,6 +298,7 @@ test("a later version keeps the stored indexes that are still right, and builds 
   expect(planIndexChange(stored, second, 2)).toEqual({
     contract: added.contract,
     converted: [],
+    madeLocal: [],
     checked: [],
     built: [],
     dropped: [],

@@ -1,5 +1,6 @@
 /** A job of each kind that works on the application's data, with the result that it must have. */
 import { writeFileSync } from "node:fs";
+import { withLocalIndexes } from "@redoubt/application/internal";
 import type { ManagerStore } from "@redoubt/database";
 import { expect } from "vitest";
 import { z } from "zod";
@@ -19,7 +20,11 @@ import type { Boot } from "../../testing/interruptions.test-support.ts";
 import { Backups } from "../backups/backups.ts";
 import { ada, audit } from "./server-jobs.test-support.ts";
 
-export function indexBuild(): Boot {
+/**
+ * @param since what an upgrade from 0.4.0 has left: pages that are stored for local indexes, or a build whose version needs
+ * the pages of an index that is local in the active one
+ */
+export function indexBuild(since?: "stored pages" | "outdated plan"): Boot {
   const [settings, handled, orders] = [new Map<string, unknown>(), new Set<string>(), { regulator: 0, recorded: 0 }];
   const store = { settings: { set: (key: string, value: unknown) => void settings.set(key, structuredClone(value)) } };
   const answer = ({ prefix, since }: { prefix: string; since: number }) => {
@@ -39,18 +44,22 @@ export function indexBuild(): Boot {
       status: () => ({ order: orders.regulator }) as never,
       notLoadedOn: () => [],
       publish,
-      contractOf: () => contract,
-      deployed: () => [],
-      pageRemover: async () => undefined,
+      contractOf: (hash) => (hash === "active" ? withLocalIndexes({ ...contract, operations: {} }) : contract),
+      deployed: () => (since === "outdated plan" ? ["active"] : []),
+      pageRemover: async () => (since === "stored pages" ? { builder: "remover", prefixes: ["$index/a/"] } : undefined),
       commit: () => outside(() => void Object.assign(orders, { recorded: 1 })),
     });
     builds.open({ settings });
+    if (since === "stored pages")
+      return { start: () => undefined, check: () => expect([...handled]).toEqual(["$index/a/1 under 0"]) };
     const choice = { order: 1, current: "new", trialRequests: 0 };
     const scope = { scanned: ["a/", "b/"], obsolete: ["$index/old/"], abandoned: ["$index/new/"] };
     const names = { by: "ada", source: "new", builder: "builder", builds: [], drops: [] };
     return {
       start: () => builds.start({ ...names, action: "deployed", startedAt: 1, version: 2, choice, scope }),
       check() {
+        if (since === "outdated plan")
+          return void expect([...handled, orders.recorded]).toEqual(["$index/new/1 under 0", 0]);
         expect([...handled]).toEqual(["a/1 under 0", "b/1 under 0", "$index/old/1 under 1"]);
         expect([orders.recorded, builds.describe()]).toMatchObject([1, { state: "done", isCleaning: false }]);
       },

@@ -55,7 +55,10 @@ const SCENARIOS: Record<JobKind, Record<string, Scenario>> = {
   replacement: { "of a replica": { world: () => replacement("state-replica-3") } },
   rotation: { "of access": { world: () => rotation(testFolder()) } },
   "index-build": { "over two types": { world: indexBuild } },
-  "index-cleanup": { "after a build": { world: indexBuild } },
+  "index-cleanup": {
+    "after a build": { world: indexBuild },
+    "after an upgrade": { world: () => indexBuild("stored pages"), isNew: true },
+  },
   "index-verification": { "that finds a difference": { world: () => indexVerification(testFolder()), isNew: true } },
   repair: {
     "that is planned": { world: () => repair("plan"), failure: /Plan it again/ },
@@ -75,6 +78,12 @@ const SCENARIOS: Record<JobKind, Record<string, Scenario>> = {
 const all = Object.entries(SCENARIOS).flatMap(([kind, named]) =>
   Object.entries(named).map(([name, scenario]) => [kind as JobKind, name, scenario] as const),
 );
+
+test("a build from before an upgrade fails if it counts on pages that are not maintained any more", async () => {
+  const { jobs, check } = await runInterrupted("index-build", indexBuild("outdated plan"), { at: 1_000_000 });
+  expect(jobs).toMatchObject([{ state: "failed", detail: expect.stringContaining("Deploy it again") }]);
+  await check();
+});
 
 describe.each(all)("%s %s", { timeout: 60_000 }, (kind, _name, { world, failure, isNew }) => {
   async function killAtEveryPoint(meanwhile: Omit<Interruption, "at">): Promise<void> {
