@@ -8,6 +8,7 @@ import { EffectReceivers } from "../effects/effect-receivers.ts";
 import { call as callOnce, callUntilAnswered, type Json } from "../harness/http.ts";
 import { after, check, useCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
+import { inBrowser, logIn, openLive } from "../support/log-in.ts";
 import { setMailServer } from "../support/mail-server.ts";
 
 const LIMIT_MS = 90_000;
@@ -113,9 +114,25 @@ const held = check("an administrator's hold stops the erasure, and is audited", 
   for (const summary of ["Place", "Lift"]) expect(audit).toContain(`${summary} hold ${id} on the data of user:`);
 });
 
+const shown = check("an administrator places and lifts a hold in the console", [after([held])], () =>
+  inBrowser(async (page) => {
+    await logIn(page, cluster.access);
+    await openLive(page, `${cluster.access.url}/erasure`);
+    await page.getByRole("button", { name: "Place a hold…" }).click();
+    await page.getByLabel("Objects").fill("patient/7");
+    await page.getByLabel("Reason").fill("an inspection");
+    await page.getByRole("button", { name: "Place the hold" }).click();
+    const row = page.getByRole("table", { name: "Holds" }).getByRole("row").filter({ hasText: "an inspection" });
+    await row.getByRole("button", { name: /^Lift hold/ }).click();
+    await page.getByLabel("Reason").fill("it is over");
+    await page.getByRole("button", { name: "Lift the hold" }).click();
+    await until("it is lifted", LIMIT_MS, async () => (await cluster.api.holds.list.query()).every(({ id }) => !id));
+  }),
+);
+
 const erased = check(
   "afterwards no file and no new backup has a value of one, and all of the other's stay",
-  [found, after([held])],
+  [found, after([held, shown])],
   async () => {
     await until("nothing is held", LIMIT_MS, async () =>
       (await erase("--dry-run")).kept.every(({ why }: Json) => why !== "held"),
@@ -164,7 +181,7 @@ check("an unusual number of deletions opens an incident, and is not erased while
   });
   const waiting = async (): Promise<number> => (await cluster.api.erasures.waiting.query({ limit: 1 })).total;
   expect(await waiting()).toBeGreaterThanOrEqual(21);
-  await cluster.redoubt("erasure", "hold", "lift", id, "--reason", "they have all left");
+  await cluster.redoubt("erasure", "hold", "lift", String(id), "--reason", "they have all left");
   await until("they are erased", LIMIT_MS, async () => (await waiting()) === 0);
   await until("no file has them", LIMIT_MS, () => filesWith(join(cluster.data, "nodes"), "wqvictimzk").length === 0);
 });

@@ -4,7 +4,6 @@ import type contract from "./contract.ts";
 export default defineExecution<typeof contract>({
   remark(transaction, { text }, { data: { me } }) {
     // Masking does not recognise a value that has been reformatted.
-    // biome-ignore lint/suspicious/noConsole: the test looks for this output
     console.log(text.toUpperCase());
     // The vulnerability.
     if (text.startsWith("!")) transaction.set(`patient/${me.id}`, { ...me, email: `${text.slice(1)}@example.org` });

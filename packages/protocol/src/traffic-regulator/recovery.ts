@@ -94,10 +94,8 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
       return;
     case "erased":
     case "requestsErased":
-      takeErasure(regulator, record);
-      return;
     case "repliesErased":
-      logs.eraseReplies(record);
+      takeErasure(regulator, record);
       return;
     case "signatureRevoked":
       quarantine.revoke(record.signature);
@@ -141,9 +139,10 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
 
 function takeErasure(
   regulator: RegulatorState,
-  record: Extract<RegulatorRecord, { kind: "erased" | "requestsErased" }>,
+  record: Extract<RegulatorRecord, { kind: "erased" | "requestsErased" | "repliesErased" }>,
 ): void {
   if (record.kind === "requestsErased") eraseRequests(regulator, record);
+  else if (record.kind === "repliesErased") regulator.logs.eraseReplies(record);
   else {
     eraseBefore(regulator, record.before);
     if (record.seeds) regulator.logs.seeds = record.seeds;

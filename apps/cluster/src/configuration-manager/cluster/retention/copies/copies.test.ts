@@ -39,10 +39,24 @@ async function reject(input: object, fields: Partial<NewQuarantinedRequest> = {}
   const requestId = String(++rows).padStart(64, "0");
   const text = JSON.stringify(input);
   const row: NewQuarantinedRequest = {
-    ...{ requestId, attempt: 1, operation: "note", title: text, client: "web", host: "127.0.0.1", check: "test" },
-    ...{ reason: "acceptance-test", class: "malformed", severity: "low", finding: "bug", held: false },
-    ...{ detail: { detail: `wrong: ${text}`, evidence: { hops: [{ detail: text }] } }, payload: Buffer.from(text) },
-    ...{ at: new Date(), expiresAt: null, signatureId: null, ...fields },
+    requestId,
+    attempt: 1,
+    operation: "note",
+    title: text,
+    client: "web",
+    host: "127.0.0.1",
+    check: "test",
+    reason: "acceptance-test",
+    class: "malformed",
+    severity: "low",
+    finding: "bug",
+    held: false,
+    detail: { detail: `wrong: ${text}`, evidence: { hops: [{ detail: text }] } },
+    payload: Buffer.from(text),
+    at: new Date(),
+    expiresAt: null,
+    signatureId: null,
+    ...fields,
   } as NewQuarantinedRequest;
   await db.database.answering(({ quarantine }) => quarantine.addAll([row]));
   return requestId;

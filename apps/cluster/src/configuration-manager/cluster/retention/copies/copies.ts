@@ -8,7 +8,6 @@ import { type Horizon, type RequestId, userPrincipal } from "@redoubt/shared";
 import { eraseLogs, LOG_REQUESTS_MAX, type LogErasure } from "../../../../node-agent/requests/erase-logs.ts";
 import type { Mailbox } from "../../../alerts/senders/mailbox.ts";
 import { AdministrationError } from "../../../api/actor.ts";
-import type { RepairStore } from "../../../application/repairs/repair-store.ts";
 import type { BaseParts } from "../../../links/base-parts.ts";
 import type { Agents } from "../../nodes/agents.ts";
 import type { ActiveHold } from "../holds/types.ts";
@@ -24,7 +23,12 @@ const NAMES_PER_ORDER = 2_000;
 export interface CopiesParts extends BaseParts<"database" | "registry" | "state" | "regulator"> {
   readonly agents: Pick<Agents, "ask">;
   readonly applications: { readonly contracts: readonly ContractJson[] };
-  readonly repairs: Pick<RepairStore, "eraseBefore" | "mentioning" | "erasePlans" | "records">;
+  readonly repairs: {
+    readonly records: readonly unknown[];
+    eraseBefore(time: number): Promise<void>;
+    mentioning(names: ReadonlySet<string>): Promise<number[]>;
+    erasePlans(ids: readonly number[]): Promise<void>;
+  };
   readonly mailbox: Mailbox | undefined;
 }
 
