@@ -102,7 +102,7 @@ const write = fc.oneof(
   fc.tuple(fc.constantFrom(...KEYS.map((key) => `record/${key}`)), fc.constantFrom("3", "4")),
 );
 const action = fc.oneof(
-  { weight: 4, arbitrary: write.map((each) => (host: Host) => host.verify(...each)) },
+  { weight: 4, arbitrary: write.map((each) => (host: Host) => host.verify(each[0], each[1])) },
   { weight: 4, arbitrary: fc.constant((host: Host) => host.answer(1)) },
   { weight: 4, arbitrary: fc.array(write).map((changes) => (host: Host) => host.check(changes)) },
   fc.subarray(["plain", "recorded"]).map((wanted) => (host: Host) => host.want(wanted)),
