@@ -16,6 +16,7 @@ export interface DeletionRow {
 export type DeletionKey = Pick<DeletionRow, "object" | "version">;
 
 export interface DeletionSearch {
+  /** Undelivered effects match whatever the time. */
   readonly deletedBy?: Date | undefined;
   readonly users?: readonly string[] | undefined;
   readonly objects?: readonly string[] | undefined;
@@ -85,7 +86,7 @@ export class DeletionRepository extends Repository {
   async list({ deletedBy, users, objects, after, limit }: DeletionSearch): Promise<DeletionRow[]> {
     const rows = await this.client.deletion.findMany({
       where: {
-        ...(deletedBy && { deletedAt: { lte: deletedBy } }),
+        ...(deletedBy && { AND: { OR: [{ deletedAt: { lte: deletedBy } }, { version: 0 }] } }),
         ...(users && { user: { in: [...users] } }),
         ...(objects && { object: { in: [...objects] } }),
         ...(after && { OR: following(after) }),

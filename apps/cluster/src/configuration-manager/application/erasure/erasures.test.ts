@@ -211,19 +211,23 @@ describe("an administrator's erasure", () => {
     expect(await erasures.show(first.id)).toMatchObject({ state: "done", approvedBy: "ben" });
   });
 
-  test("an undelivered effect does not stop it, and goes after its delivery", async () => {
-    clinic.add({ writes: { "$effect/1": { to: "a" } } });
-    clinic.leave("a");
-    clinic.undelivered = ["$effect/1"];
-    await erase({ users: ["a"] });
-    await clinic.pass();
-    clinic.undelivered = [];
-    await clinic.pass(DAY_MS);
-    expect([await waiting(), clinic.erased]).toEqual([["$effect/1"], OF_A]);
-    clinic.add({ writes: { "$effect/1": null } });
-    await clinic.pass(DAY_MS);
-    expect([await waiting(), clinic.erased]).toEqual([[], ["$credential/a 1", "$effect/1 1", "user/a 1"]]);
-  });
+  test.each([30, 0])(
+    "an undelivered effect does not stop it, and goes after delivery (period: %i days)",
+    async (days) => {
+      erasures = await clinic.open({ delayMs: () => days * DAY_MS });
+      clinic.add({ writes: { "$effect/1": { to: "a" } } });
+      clinic.leave("a");
+      clinic.undelivered = ["$effect/1"];
+      await erase({ users: ["a"] });
+      await clinic.pass();
+      clinic.undelivered = [];
+      await clinic.pass(DAY_MS);
+      expect([await waiting(), clinic.erased]).toEqual([["$effect/1"], OF_A]);
+      clinic.add({ writes: { "$effect/1": null } });
+      await clinic.pass(DAY_MS);
+      expect([await waiting(), clinic.erased]).toEqual([[], ["$credential/a 1", "$effect/1 1", "user/a 1"]]);
+    },
+  );
 
   test("a replay says what the restore has brought back, and skips what the backup never had", async () => {
     const replay = ["user/a", "$credential/a", "user/later"].map((object) => ({ object, through: 1, user: null }));

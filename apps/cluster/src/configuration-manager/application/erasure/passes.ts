@@ -70,6 +70,9 @@ export interface PassParts extends SelectionParts, OutsideParts {
   readonly agreedTime: () => number | undefined;
 }
 
+/** Without a period, only the effects that an erasure has left become due. */
+const dueIfDeletedBy = (now: number, delayMs: number): number => (delayMs === 0 ? 0 : now - delayMs);
+
 export const newErasureId = (): string => randomBytes(4).toString("hex");
 
 export class Passes {
@@ -136,11 +139,11 @@ export class Passes {
   async #isDue(): Promise<boolean> {
     const { database, delayMs, agreedTime } = this.#parts;
     const [delay, now] = [delayMs(), agreedTime()];
-    if (delay === 0 || now === undefined) return false;
+    if (now === undefined) return false;
     const [last] = await database.answering(({ erasures }) => erasures.list({ kind: "scheduled", limit: 1 }));
     const lastAt = last?.requestedAt.getTime() ?? 0;
     const asOf = now - lastAt < passEveryMsOf(delay) ? Math.min(lastAt, now) : now;
-    return (await this.#waiting.due(asOf - delay, 1)).length > 0;
+    return (await this.#waiting.due(dueIfDeletedBy(asOf, delay), 1)).length > 0;
   }
 
   async #step(job: Pass): Promise<Status> {
@@ -203,14 +206,16 @@ export class Passes {
       return void (await database.answering(({ erasures }) => erasures.update(ids, "queued", started)));
     const [delay, now] = [delayMs(), agreedTime()];
     if (now === undefined || !(await this.#isDue())) return;
-    const due = fitting(await this.#waiting.due(now - delay, ERASED_OBJECTS_MAX));
+    const due = fitting(await this.#waiting.due(dueIfDeletedBy(now, delay), ERASED_OBJECTS_MAX));
     const erasure = {
       id: newErasureId(),
       kind: "scheduled",
       title: `Erase the past values of ${counted(due.length, "deleted object")}`,
       requestedBy: SCHEDULE,
       requestedAt: new Date(now),
-      reason: `They were deleted more than ${formatDuration(delay)} ago.`,
+      reason: delay
+        ? `They were deleted more than ${formatDuration(delay)} ago.`
+        : "An earlier erasure waited for their delivery.",
     };
     if (due.length > 0) await database.answering(({ erasures }) => erasures.add({ ...erasure, ...started }, due));
   }

@@ -88,7 +88,7 @@ export class Waiting {
         deletedAt: version === 0 ? null : deletedAt.toISOString(),
         deletedBy,
         requestId,
-        dueAt: delayMs === 0 ? null : new Date(deletedAt.getTime() + delayMs).toISOString(),
+        dueAt: delayMs === 0 && version > 0 ? null : new Date(deletedAt.getTime() + delayMs).toISOString(),
         kept: kept.get(object) ?? (version === 0 ? keptUntilDelivered(object) : null),
       };
     });
