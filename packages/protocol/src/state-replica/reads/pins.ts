@@ -2,7 +2,7 @@
  * Pins a read for the regulator (docs/internals/protocol.md §3): evaluates its access list at a read point, and names the
  * results and versions. No application code runs, so members do this in the basic profile and for suspected attacks too.
  */
-import type { Pin, PinReadMessage, ServerName, VersionReference } from "@redoubt/shared";
+import { LIMITS, type Pin, type PinReadMessage, type ServerName, type VersionReference } from "@redoubt/shared";
 import type { ReadBytes } from "../../application-port.ts";
 import { put, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
@@ -32,7 +32,8 @@ function pinOf({ store, applications }: Replica, message: PinReadMessage, needs:
   const bytesOf: ReadBytes = (object) => {
     const reference = given.get(object);
     const version = reference ? { ...reference, ...bytesOfVersion(store, reference, needs) } : state(object, needs);
-    if (version?.bytes !== undefined)
+    // A longer name can come only from a damaged page, and the regulator would close the link over it.
+    if (version?.bytes !== undefined && object.length <= LIMITS.objectNameBytesMax)
       found.set(object, { object, number: version.number, epoch: version.epoch, c1: version.c1 });
     return version?.bytes;
   };
