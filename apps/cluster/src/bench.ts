@@ -1,4 +1,5 @@
 /** The parts of the servers that the benchmarks in bench/src measure on their own. Not a public API. */
+export { DiskStore } from "./adapters/store/disk-store.ts";
 export { requiredEdits } from "@redoubt/application/internal";
 export { locateRecord, openJournal } from "./adapters/journal/index.ts";
 export { decodeSegmentHeader } from "./adapters/journal/segments/segment-format.ts";

@@ -1,7 +1,7 @@
 /** A Conduit with some articles, and a replica whose pages of their indexes are wrong although their checksums are right. */
 import { join } from "node:path";
+import { DiskStore } from "@redoubt/cluster/bench";
 import { expect } from "vitest";
-import { DiskStore } from "../../../apps/cluster/src/adapters/store/disk-store.ts";
 import { registerVisitors, type Visitor } from "../../../tooling/test/conduit/visitors.mjs";
 import { step, type useCluster } from "../../harness/suite.ts";
 import { until } from "../../harness/wait.ts";
