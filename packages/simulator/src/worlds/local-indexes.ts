@@ -122,7 +122,8 @@ const namelessAuthors: SeededAdversaryFactory = (tools) => ({
 const unanswered = script(1, (stage) => stage.later(4_000, stage.lose("readAnswer")));
 
 const REPAIR_PARTS = ((): string[] => {
-  const [lowest, second] = FIRST_POSTS as [Post, Post];
+  // Their authors are not among the writers, so nobody prunes them.
+  const [lowest, second] = FIRST_POSTS.slice(3) as [Post, Post];
   const restored = { id: "restored", author: MEMBERS[0] as string, code: "restored", rank: 400 };
   const write = (before: Post | null, after: Post | null) =>
     repairWriteOf(`post/${(before ?? after)?.id}`, before && canonicalJson(before), after && canonicalJson(after));
