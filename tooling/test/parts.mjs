@@ -85,7 +85,7 @@ const sharingFullParts = [
   { name: "external-databases", minutes: 15, e2e: "storage/external-databases" },
   { name: "files", minutes: 10, e2e: "files" },
   { name: "invariants", minutes: 15, e2e: "storage/invariants" },
-  { name: "local-indexes", minutes: 10, e2e: "storage/local-indexes" },
+  { name: "index-audits", minutes: 10, e2e: "storage/index-audits" },
   { name: "retention", minutes: 20, e2e: "storage/retention" },
   { name: "erased-values", minutes: 12, e2e: "storage/erasure" },
   { name: "stores", minutes: 20, e2e: "storage/stores", aliases: ["wipe"] },

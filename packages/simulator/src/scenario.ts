@@ -19,7 +19,7 @@ import { checkEpochExclusion } from "./checkers/masters/epoch-exclusion.ts";
 import { checkFailures } from "./checkers/clients/failures.ts";
 import { checkErasures } from "./checkers/replicas/erasures.ts";
 import { checkHorizons } from "./checkers/replicas/horizons.ts";
-import { checkIndexBuild, checkLocalIndexes } from "./checkers/index-build.ts";
+import { checkIndexBuild, checkIntactIndexes, checkLocalIndexes } from "./checkers/index-build.ts";
 import { checkLearning } from "./checkers/clients/learning.ts";
 import { checkLeases } from "./checkers/masters/leases.ts";
 import { checkTruncations } from "./checkers/masters/truncations.ts";
@@ -192,8 +192,7 @@ export function runSeed(
     const observation = world.observation();
     history = describe(observation);
     violations.push(...checkWorld(plan, observation));
-    if (world.counts.indexesFound && !plan.damagesIndexes)
-      violations.push({ invariant: "bystander", detail: "a replica reported an intact index as damaged" });
+    violations.push(...checkIntactIndexes(plan, observation, world.counts));
   } catch (error) {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     violations.push({ invariant: "I11", detail });

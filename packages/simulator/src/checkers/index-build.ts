@@ -6,7 +6,7 @@ import type { IndexContract, ObjectContract } from "@redoubt/application/interna
 import { canonicalJson, fromUtf8, parseStored } from "@redoubt/shared";
 import type { Post } from "../board/contract.ts";
 import { boardOf } from "../board/versions.ts";
-import { type Checker, type Observation, verifiedChanges } from "../observation/observation.ts";
+import { type Checker, type Observation, type Violation, verifiedChanges } from "../observation/observation.ts";
 
 type Objects = ReadonlyMap<string, unknown>;
 
@@ -62,6 +62,20 @@ export const checkLocalIndexes: Checker = (observation) => {
     });
   });
 };
+
+/** The regulator excuses a wrong reply and the audit repairs its cause, which would hide a bug. So neither may happen without damage. */
+export function checkIntactIndexes(
+  { damagesIndexes }: { readonly damagesIndexes?: boolean },
+  { accusations = [] }: Observation,
+  counts: Readonly<Record<string, number>>,
+): Violation[] {
+  if (damagesIndexes) return [];
+  const flaws = accusations.flatMap(({ server, detail }) =>
+    detail.includes("checks its indexes") ? `${server} gave another result than t+1 replicas` : [],
+  );
+  if (counts.indexesFound) flaws.push("a replica reported an intact index as damaged");
+  return flaws.map((detail) => ({ invariant: "bystander", detail }));
+}
 
 const valuesOf = (objects: Objects, prefix: string): unknown[] =>
   [...objects].flatMap(([object, value]) => (object.startsWith(prefix) && value !== null ? [value] : []));

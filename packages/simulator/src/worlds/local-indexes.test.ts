@@ -20,6 +20,7 @@ test.each([
   ["local-basic", "byzantine:R-forged-pin"],
   ["local-fallback", "byzantine:R-forged-pin"],
   ["local-old-names", "byzantine:S-old-names"],
+  ["local-rebuilds", "derivedReads"],
   ["local-reindexed", "indexSwitches"],
   ["local-repair", "derivedReads"],
   ["local-restarts", "restarts"],

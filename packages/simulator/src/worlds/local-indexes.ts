@@ -182,6 +182,20 @@ function persistentLiar(plan: WorldPlan): WorldPlan {
   return { ...usual, clients: [...usual.clients, reader("honest-slow-reader", 80, 550)] };
 }
 
+/** Under many writes, each replica in turn drops its indexes and builds them again, as for a version that comes and goes. */
+function rebuilding(plan: WorldPlan): WorldPlan {
+  const events = [0, 1, 2, 3, 4, 5].map((turn) =>
+    script(500 + 90 * turn, ({ hosts }) => {
+      for (const versions of [[], ["board-local"]]) {
+        const input = { kind: "readyVersions", versions };
+        hosts.get(`state-replica-${1 + (turn % 3)}`)?.deliver(input);
+      }
+    }),
+  );
+  const writers = boardClients(seededRandom(plan.seed).fork("crowd"), 40).map((client) => ({ ...client, thinkMs: 40 }));
+  return { ...busy(plan, events), clients: [...writers, reader("honest-reader", 200, 6)] };
+}
+
 const scrubbing = (plan: WorldPlan, scrubPeriodMs: number): WorldPlan => ({
   ...plan,
   shape: { ...plan.shape, scrubPeriodMs },
@@ -209,6 +223,7 @@ export const LOCAL_INDEX_WORLDS: Readonly<Record<string, Alter>> = {
   "local-old-names": (plan) => attacked(busy(plan, [], "basic"), namelessAuthors),
   "local-phantoms": (plan) => attacked(busy(plan, [], "basic"), oldPins),
   "local-probes": (plan) => ({ ...attacked(busy(plan, [], "basic"), probing), wrapCore: watchingFetches }),
+  "local-rebuilds": rebuilding,
   "local-reindexed": deploying("index-build"),
   "local-repair": (plan) => busy(plan, [script(600, repair)]),
   "local-restarts": (plan) => scrubbing(withJoins(busy(plan, restarts(plan))), 500),
