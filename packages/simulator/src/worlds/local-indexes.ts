@@ -184,8 +184,9 @@ function persistentLiar(plan: WorldPlan): WorldPlan {
 
 /** Under many writes, each replica in turn drops its indexes and builds them again, as for a version that comes and goes. */
 function rebuilding(plan: WorldPlan): WorldPlan {
-  const events = [0, 1, 2, 3, 4, 5].map((turn) =>
-    script(500 + 90 * turn, ({ hosts }) => {
+  // Not in step with the rotation of testers, or the one that builds might never be asked.
+  const events = Array.from({ length: 9 }, (_, turn) =>
+    script(500 + 55 * turn, ({ hosts }) => {
       for (const versions of [[], ["board-local"]]) {
         const input = { kind: "readyVersions", versions };
         hosts.get(`state-replica-${1 + (turn % 3)}`)?.deliver(input);
