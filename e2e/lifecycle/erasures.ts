@@ -24,7 +24,7 @@ export async function erase(service: Service): Promise<string> {
   const receipt = await until(
     "the receipt",
     LIMIT_MS,
-    async () => (await erasures.show.query({ id })).receipt,
+    async () => (await erasures.show.query({ id })).receipt ?? false,
     POLL_MS,
   );
   await service.send("rename", input, { bearer, key, status: 410 });
