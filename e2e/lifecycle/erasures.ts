@@ -9,15 +9,16 @@ import { LIMIT_MS, POLL_MS, type Service } from "./service.ts";
 
 const REPLICA_FOLDER = /\/state-replica-\d+\/journal$/;
 
-/** A user takes another name, and the old one is erased. The requests in between can still be repaired. */
+/** A user takes another name, and the old one is erased, from the journal or the horizon's snapshot. */
 export async function erase(service: Service): Promise<string> {
   const { erasures } = service.cluster.api;
-  const name = `${service.newName()}-erased`;
+  const { names } = service.model;
+  const name = names.at(-1) ?? `${service.newName()}-name`;
   const credentials = { name, password: FIRST_PASSWORD };
-  await service.send("register", credentials, { bearer: "" });
+  if (names.length === 0) await service.send("register", credentials, { bearer: "" }).then(() => names.push(name));
   const bearer = (await service.send("login", credentials, { bearer: "" })).body.token;
   await service.transfer(await service.deposit());
-  const input = { name: `${service.newName()}-kept` };
+  const input = { name: `${service.newName()}-name` };
   const { body, key } = await service.send("rename", input, { bearer });
   expect(replicasWith(service, name), "before the erasure").not.toEqual([]);
   const { id } = await erasures.run.mutate({ selection: { objects: [`user/${body.id}`] }, reason: "lifecycle test" });
@@ -28,7 +29,7 @@ export async function erase(service: Service): Promise<string> {
     POLL_MS,
   );
   await service.send("rename", input, { bearer, key, status: 410 });
-  service.model.erased.push({ name, kept: input.name });
+  names.push(input.name);
   return `${receipt.versions} versions and ${receipt.requests} requests`;
 }
 
@@ -41,11 +42,10 @@ function replicasWith({ cluster }: Service, text: string): string[] {
 
 /** A replica may be compressing or dropping a segment, or be new and not have its files yet. */
 export async function checkErased(service: Service): Promise<void> {
+  const { names } = service.model;
   const isErased = (): boolean => {
-    for (const { name, kept } of service.model.erased) {
-      expect(replicasWith(service, name), `the replicas that hold ${name}`).toEqual([]);
-      expect(replicasWith(service, kept), `the replicas that hold ${kept}`).not.toEqual([]);
-    }
+    for (const [index, name] of names.entries())
+      expect(replicasWith(service, name).length > 0, `a replica holds ${name}`).toBe(index === names.length - 1);
     return true;
   };
   await until("the erased names are gone", LIMIT_MS / 8, isErased, 4 * POLL_MS);

@@ -53,8 +53,8 @@ export interface Model {
   active: Release;
   /** A session is named after the password with which it began. */
   credentials: Credential[];
-  /** The names that users had and have. */
-  erased: { name: string; kept: string }[];
+  /** The names that one user has had. All but the last are erased. */
+  names: string[];
 }
 
 export const emptyModel = (): Model => ({
@@ -66,7 +66,7 @@ export const emptyModel = (): Model => ({
   releases: [],
   active: { version: 1, factors: [], order: "-balance" },
   credentials: [],
-  erased: [],
+  names: [],
 });
 
 export const newestFactors = ({ releases }: Model): number[] => releases.at(-1)?.factors ?? [];

@@ -1,5 +1,5 @@
-/** A request as the driver hands it to the traffic regulator's core, and the record of its erasure. Types only. */
-import type { IndexStep, RequestId } from "@redoubt/shared";
+/** A request as the driver hands it to the traffic regulator's core, and what is kept of its hold or its erasure. Types only. */
+import type { Digest, IndexStep, ObjectClusterNumber, RequestId } from "@redoubt/shared";
 
 /** An input field that violates the contract. `field` is a JSON pointer ("" = the whole body). */
 export interface FieldProblem {
@@ -56,4 +56,15 @@ export interface RepliesErasedRecord {
   readonly number: number;
   readonly at: number;
   readonly requestIds: readonly RequestId[];
+}
+
+/** The expiry of a hold in L1, and what is needed to readmit the request under the same ID. */
+export interface Hold {
+  /** When it is rejected, in milliseconds since 1970. */
+  readonly until: number;
+  readonly home: ObjectClusterNumber;
+  readonly admittedAt: number;
+  readonly seed: Digest;
+  /** Highest attempt number used. */
+  readonly attempts: number;
 }

@@ -33,15 +33,14 @@ import type {
   Random,
   RecordNumber,
 } from "../core.ts";
-import type { OverloadRules } from "./overload-rules.ts";
 import type { RegulatedApplication } from "./regulated-application.ts";
-import type { AdmitRequest, EndUser, RepliesErasedRecord } from "./request-types.ts";
+import type { AdmitRequest, EndUser, Hold, RepliesErasedRecord } from "./request-types.ts";
 import type { CompileExpression } from "./rule-language.ts";
 import type { RegulatorStatus } from "./status.ts";
 
 export type * from "./regulated-application.ts";
 export type * from "./request-types.ts";
-export type { OverloadRules, QuarantineReason };
+export type { QuarantineReason };
 
 export type TrafficRegulatorInput =
   | CommonInput<ToTrafficRegulator, RegulatorRecord>
@@ -139,17 +138,6 @@ export interface AdmittedRecord {
   readonly released?: true;
   /** What sent it to the suspect lane, such as `rule:<name>`. Its sender is no suspect. */
   readonly lane?: string;
-}
-
-/** The expiry of a hold in L1, and what is needed to readmit the request under the same ID. */
-export interface Hold {
-  /** When it is rejected, in milliseconds since 1970. */
-  readonly until: number;
-  readonly home: ObjectClusterNumber;
-  readonly admittedAt: number;
-  readonly seed: Digest;
-  /** Highest attempt number used. */
-  readonly attempts: number;
 }
 
 /** L3 → L2: the exact reply that was sent. */
@@ -343,6 +331,16 @@ export interface TrafficRegulatorDependencies {
   readonly deriveKey?: (text: string) => string | undefined;
   /** Without it, screening rules are reported as unsupported. */
   readonly compileExpression?: CompileExpression;
+}
+
+/** When a domain is overloaded, and how much must be known to split it. */
+export interface OverloadRules {
+  /** Number of concurrent requests at its holder. */
+  readonly running: number;
+  /** How long that load must be sustained, in milliseconds. */
+  readonly sustainedMs: number;
+  /** Minimum number of recent requests needed to plan a split. */
+  readonly requestsMin: number;
 }
 
 export interface TrafficRegulatorConfiguration {

@@ -1,6 +1,6 @@
 import { eraseInBatch } from "@redoubt/protocol";
-import { decodeStoredBatch, encodeBatch, erasedAtOf, erasureMarker } from "@redoubt/shared";
-import { expect, test } from "vitest";
+import { decodeStoredBatch, encodeBatch, erasedAtOf, ERASURE_LIMITS, erasureMarker } from "@redoubt/shared";
+import { expect, onTestFinished, test } from "vitest";
 import { createHasher } from "../../../runtime/hasher.ts";
 import { MemoryCluster, VERSION } from "../repairs/testing/memory-cluster.test-support.ts";
 import { emptyPlan, Planner } from "../repairs/planning/planner.ts";
@@ -85,6 +85,18 @@ test("a repeated order erases only what has been replaced since, and a newest ve
   stored.add([{ operation: "$outbox-record", writes: { "$effect/2": null, "$outbox/2": null } }]);
   expect(eraseAda(stored)).toMatchObject({ versions: 2, requests: 1, effects: 1, kept: [] });
   expect(JSON.stringify(await changesOf(stored))).not.toContain("later");
+});
+
+test("an order that does not fit into one plan is finished in further rounds", async () => {
+  const [once, inRounds] = [withAda(), withAda()];
+  eraseAda(once);
+  const limits = { ...ERASURE_LIMITS };
+  onTestFinished(() => void Object.assign(ERASURE_LIMITS, limits));
+  Object.assign(ERASURE_LIMITS, { editBytesMax: 150 });
+  let rounds = 1;
+  while (!eraseAda(inRounds).isComplete) expect(++rounds).toBeLessThan(20);
+  expect(rounds).toBeGreaterThan(2);
+  expect(await changesOf(inRounds)).toEqual(await changesOf(once));
 });
 
 test("a replica cannot pass a batch or a version off as erased", async () => {
