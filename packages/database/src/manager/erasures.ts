@@ -38,12 +38,12 @@ export class ErasureRepository extends Repository {
   /** Idempotent by `id`. */
   async add(erasure: NewErasure, objects: readonly ErasedObjectRow[]): Promise<void> {
     const rows = objects.map(({ object, through, user }) => ({ erasureId: erasure.id, object, through, user }));
-    await this.client.$transaction([
-      this.client.erasure.createMany({
+    await this.atomically((client) => [
+      client.erasure.createMany({
         data: { ...erasure, reason: storableText(erasure.reason) },
         skipDuplicates: true,
       }),
-      this.client.erasedObject.createMany({ data: rows, skipDuplicates: true }),
+      client.erasedObject.createMany({ data: rows, skipDuplicates: true }),
     ]);
   }
 
@@ -54,18 +54,18 @@ export class ErasureRepository extends Repository {
   }
 
   async leaveOut(erasureId: string, objects: readonly string[], notice: string): Promise<void> {
-    await this.client.$transaction([
-      this.client.erasedObject.deleteMany({ where: { erasureId, object: { in: [...objects] } } }),
-      this.client.erasure.update({ where: { id: erasureId }, data: { notice: storableText(notice) } }),
+    await this.atomically((client) => [
+      client.erasedObject.deleteMany({ where: { erasureId, object: { in: [...objects] } } }),
+      client.erasure.update({ where: { id: erasureId }, data: { notice: storableText(notice) } }),
     ]);
   }
 
   /** Stores the receipt, and removes the deletions that no longer wait for anything. */
   async finish(ids: readonly string[], receipt: object, finishedAt: Date): Promise<void> {
     const data = { state: "done", receipt: storableJson(receipt), finishedAt };
-    await this.client.$transaction([
-      this.client.erasure.updateMany({ where: { id: { in: [...ids] }, state: "running" }, data }),
-      this.client.$executeRaw`
+    await this.atomically((client) => [
+      client.erasure.updateMany({ where: { id: { in: [...ids] }, state: "running" }, data }),
+      client.$executeRaw`
         DELETE FROM "Deletion" d USING "ErasedObject" o
          WHERE o."erasureId" = ANY (${ids}::text[]) AND o."object" = d."object" AND d."version" <= o."through" + 1`,
     ]);
