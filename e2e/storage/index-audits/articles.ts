@@ -20,7 +20,7 @@ export function useArticles(cluster: ReturnType<typeof useCluster>) {
 
   /** Checks the whole list and its count, and returns the steps that the request took. */
   async function list(): Promise<string[]> {
-    const { status, body, headers } = await (await author()).settle("GET", "/api/articles?limit=100");
+    const { status, json: body, headers } = await (await author()).settle("GET", "/api/articles?limit=100");
     const titles = Array.from({ length: ARTICLES }, (_, number) => `Article ${ARTICLES - 1 - number}`);
     expect([status, body.articles.map(({ title }: { title: string }) => title), body.articlesCount]).toEqual([
       200,
@@ -37,7 +37,7 @@ export function useArticles(cluster: ReturnType<typeof useCluster>) {
     const { node } = await cluster.server(({ name }) => name === VICTIM);
     await cluster.redoubt("server", "stop", VICTIM);
     const directory = join(cluster.data, "nodes", node ?? "", VICTIM, "journal", "store");
-    const store = await DiskStore.open({ directory, memoryBytes: 2 ** 24 });
+    const store = await DiskStore.open({ directory, memory: { commitBytes: 2 ** 22, bufferBytes: 2 ** 22 } });
     let leaves = 0;
     for await (const rows of store.scan(""))
       for (const [key, row] of rows) {
@@ -60,11 +60,13 @@ export function useArticles(cluster: ReturnType<typeof useCluster>) {
   const untilRepaired = (before: number): Promise<number> =>
     until("the indexes are repaired", LIMIT_MS, async () => {
       const states = (await eventsOf("storage.damage")).map((event) => {
-        expect(event).toMatchObject({ server: VICTIM, index: expect.stringContaining("the index of article") });
+        expect(event).toMatchObject({ server: VICTIM, index: expect.stringContaining("the index of ") });
         return "state" in event && event.state;
       });
       const found = states.filter((state) => state === "found").length;
-      const isOpen = (await cluster.incidents()).some(({ title }: { title: string }) => title.includes("corrupt"));
+      const isOpen = (await cluster.incidents()).some(
+        ({ title, closedAt }) => title.includes("corrupt") && closedAt === null,
+      );
       return found > before && states.length === 2 * found && !isOpen ? found : undefined;
     });
 

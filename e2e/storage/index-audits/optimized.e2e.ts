@@ -16,7 +16,7 @@ const intact = check("data verify has every replica check its pages", async () =
 
 const verified = check("data verify finds a wrong page, and the replica builds the index again", [intact], async () => {
   await damage();
-  const { code, stdout } = await cluster.command(["data", "verify", "--type", "article"]);
+  const { code, stdout } = await cluster.command(["data", "verify"]);
   expect([code, stdout]).toEqual([1, expect.stringContaining(`was damaged on ${VICTIM}`)]);
   expect(stdout).not.toMatch(/state-replica-[13]|--rebuild/);
   await untilRepaired(0);
@@ -31,7 +31,7 @@ const outvoted = check("a replica with a wrong page is outvoted, and not convict
     await list();
     return (await eventsOf("server.misbehaved")).length > 0 ? true : undefined;
   });
-  await untilRepaired(before);
+  await untilRepaired(2 * before - 1);
   await cluster.redoubt("data", "verify");
   await expectNobodyBlamed();
 });
@@ -43,7 +43,7 @@ check("a read in the suspect lane gets the same rows, also while a replica is do
   await until("the rule is in force", LIMIT_MS, async () => ((await list()).includes("dispatched") ? true : undefined));
   await cluster.redoubt("server", "stop", VICTIM);
   for (let turn = 0; turn < 3; turn++) expect(await list()).toContain("dispatched");
-  const { code, stdout } = await cluster.command(["data", "verify", "--type", "comment"]);
+  const { code, stdout } = await cluster.command(["data", "verify", "--type", "article"]);
   expect([code, stdout]).toEqual([0, expect.stringContaining(`was not checked on ${VICTIM}`)]);
   await expectNobodyBlamed();
 });
