@@ -54,8 +54,8 @@ function HoldRow({ hold, mayLift }: { hold: Hold; mayLift: boolean }) {
   return (
     <Row>
       <Cell className="break-words">{inert(text)}</Cell>
-      <Cell data-label="Erasure keeps" className="break-words first-letter:uppercase">
-        {inert(keeps ?? "nothing")}
+      <Cell data-label="Erasure keeps" className="break-words">
+        {inert(keeps ?? "Nothing")}
       </Cell>
       <Cell data-label="Retention keeps">
         {historyFrom ? (
