@@ -63,7 +63,7 @@ async function runScript(name, args) {
   if (read !== undefined) return refuse(`${read.wrong} (add --help for usage)`);
   // A program can print its help from its last build.
   const isHelp =
-    (isGiven(args, "--help") || args.includes("-h")) && existsSync(join(projectRoot, "apps/cli/dist/main.js"));
+    (isGiven(args, "--help") || args.includes("-h")) && existsSync(join(projectRoot, "apps/cli/dist/command/main.js"));
   if (script.prepares !== "itself" && !isHelp) await prepare(projectRoot, script.prepares);
   const [path = "", ...leading] = script.program;
   const program = join(projectRoot, path);

@@ -17,7 +17,7 @@ if (!((major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major >=
 const pathOf = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 const setup = pathOf("../../../tooling/setup/setup.mjs");
 const isClone = existsSync(setup);
-const main = pathOf(isClone ? "../dist/main.js" : "../../../dist/apps/cli/dist/main.js");
+const main = pathOf(isClone ? "../dist/command/main.js" : "../../../dist/apps/cli/dist/main.js");
 if (isClone && (!existsSync(main) || !existsSync(pathOf("../../../node_modules")))) {
   // Keep the setup's output off this command's stdout.
   const { status } = spawnSync(process.execPath, [setup], { stdio: ["ignore", 2, 2] });
