@@ -160,7 +160,6 @@ check(
     writeFileSync(file("erasures.json"), list);
     await cluster.redoubt("down");
     await restored.redoubt(
-      "backup",
       "restore",
       file("with-ada.backup"),
       "--allow-revoked-credentials",

@@ -5,6 +5,7 @@ import { z } from "zod";
 import { recordingPort } from "../../../../fixtures/recording-port.ts";
 import { AdministrationError } from "../../api/actor.ts";
 import { router } from "../../api/trpc.ts";
+import { StoredHistory } from "../../application/history/stored-history.test-support.ts";
 import type { Block } from "../../quarantine/blocks/types.ts";
 import { type EndUserParts, EndUsers } from "./end-users.ts";
 import { endUserProcedures } from "./procedures.ts";
@@ -55,10 +56,11 @@ function support(parts: Partial<EndUserParts> = {}) {
     contract: () => contract,
     history: {
       end: async () => "end" as never,
+      read: () => expect.fail("nothing was deleted"),
       valuesAt: async (names) =>
         new Map(names.map((name) => [name, { number: 1, bytes: JSON.stringify(STORED[name]) ?? null }])),
     },
-    state: { objectVersions: async () => ({ versions: [{ slot: 7 }] }) as never },
+    state: { objectVersions: async () => ({ versions: [{ slot: 1, number: 2 }] }) as never },
     blocks: { of: async () => [] },
     requests: {
       show: async (id) =>
@@ -94,17 +96,22 @@ test.each([
   ["is erased", ["member/u1", "$credential/u1"], true, []],
   ["has another address", [], false, []],
 ])("a former address finds an account that %s: %j", async (_, gone, isErased, expected) => {
-  const deleted = [...gone, uniqueName("member", "email", ["ada@example.org"])];
-  const bytesOf = (name: string, cursor: string): string | null => {
-    if (deleted.includes(name) && cursor !== "7.0") return "null";
-    return isErased && cursor === "7.0"
-      ? erasureMarker({ at: 1, digest: ZERO_DIGEST })
-      : (JSON.stringify(STORED[name]) ?? null);
-  };
+  const holder = uniqueName("member", "email", ["ada@example.org"]);
+  const stored = new StoredHistory();
+  const written = { [holder]: "u1", "member/u1": {}, "$credential/u1": { verifier: "scrypt" } };
+  stored.add([{ writes: written }, { writes: Object.fromEntries([holder, ...gone].map((name) => [name, null])) }]);
+  const { reader } = stored;
+  const erased = erasureMarker({ at: 1, digest: ZERO_DIGEST });
   const history: EndUserParts["history"] = {
-    end: async () => "end",
-    valuesAt: async (names, cursor) =>
-      new Map(names.map((name) => [name, { number: 2, bytes: bytesOf(name, cursor) }])),
+    end: () => reader.end(),
+    valuesAt: (...asked) => reader.valuesAt(...asked),
+    async *read(range) {
+      for await (const page of reader.read(range)) {
+        for (const write of isErased ? page.changes.flatMap(({ writes }) => writes) : [])
+          Object.assign(write, { before: erased });
+        yield page;
+      }
+    },
   };
   const found = await support({ history }).api.find({ key: "ada@example.org" });
   expect(found.map(({ principal, foundBy, login }) => `${principal} ${foundBy} ${login}`)).toEqual(expected);

@@ -19,7 +19,7 @@ import {
   userPrincipal,
 } from "@redoubt/shared";
 import { AdministrationError, UnconfirmedOrder } from "../../api/actor.ts";
-import { cursorOf } from "../../application/history/cursor.ts";
+import { cursorAfterSlot, cursorOf } from "../../application/history/cursor.ts";
 import type { History } from "../../application/history/stream-types.ts";
 import { describeReply, type SystemRequests } from "../../effects/system-requests.ts";
 import type { StateLink } from "../../links/state-link.ts";
@@ -34,7 +34,7 @@ const QUARANTINED_READ = 100;
 
 export interface EndUserParts {
   readonly contract: () => ContractJson;
-  readonly history: Pick<History, "end" | "valuesAt">;
+  readonly history: Pick<History, "end" | "valuesAt" | "read">;
   readonly state: Pick<StateLink, "objectVersions">;
   readonly blocks: Pick<Blocks, "of">;
   readonly requests: { show(requestId: RequestId): Promise<{ readonly client: string }> };
@@ -137,17 +137,27 @@ export class EndUsers {
 
   /** For a deleted object, the value that it had last, unless that is erased or dropped. */
   async #readLast(objects: readonly string[]): Promise<{ values: Map<string, unknown>; deleted: Set<string> }> {
-    const { history, state } = this.#parts;
     const deleted = new Set<string>();
     const values = await this.#read(objects, deleted);
     for (const object of deleted) {
-      const [deletion] = (await state.objectVersions(object, 1))?.versions ?? [];
-      const before = deletion && (await history.valuesAt([object], cursorOf(deletion.slot, 0)).catch(unlessDropped));
-      const { bytes = null } = before?.get(object) ?? {};
+      const bytes = (await this.#bytesBeforeDeletion(object).catch(unlessDropped)) ?? null;
       if (bytes !== null && !isAbsent(bytes) && !isErased(bytes))
         values.set(object, JSON.parse(parseStored(bytes).text));
     }
     return { values, deleted };
+  }
+
+  /** One slot may have both written and deleted it, so the change itself is read. */
+  async #bytesBeforeDeletion(object: string): Promise<string | null | undefined> {
+    const { history, state } = this.#parts;
+    const [deletion] = (await state.objectVersions(object, 1))?.versions ?? [];
+    if (!deletion) return undefined;
+    const range = { from: cursorOf(deletion.slot, 0), to: cursorAfterSlot(deletion.slot), withoutReads: true };
+    for await (const { changes } of history.read({ ...range, job: "A look-up", objects: (name) => name === object })) {
+      const write = changes.flatMap(({ writes }) => writes).find(({ number }) => number === deletion.number);
+      if (write) return write.before;
+    }
+    return undefined;
   }
 
   async #describe({ principal, foundBy, object }: Match, types: readonly UserType[]): Promise<EndUser> {
