@@ -21,6 +21,8 @@ await build({
   logLevel: "warning",
   // An application that a command loads must share these modules with it.
   external: ["@redoubt/application"],
-  banner: { js: 'import { createRequire as requireAt } from "node:module"; const require = requireAt(import.meta.url);' },
+  banner: {
+    js: 'import { createRequire as requireAt } from "node:module"; const require = requireAt(import.meta.url);',
+  },
   plugins: [ownPlaces((path) => `new URL(${JSON.stringify(relative(outdir, path))}, import.meta.url).href`)],
 });

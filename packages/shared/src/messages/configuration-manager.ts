@@ -1,5 +1,5 @@
 /** What the configuration manager receives, control messages aside. */
-import { type ErasureStatusMessage } from "./erasure.ts";
+import type { ErasureStatusMessage } from "./erasure.ts";
 import type { Attribution } from "../events/attribution.ts";
 import type { VersionReference } from "../change.ts";
 import type { Digest, Epoch, RequestId, ServerName, Slot } from "../ids.ts";

@@ -1,5 +1,5 @@
 /** What a member of an object cluster (a state replica) receives. */
-import { type ErasureRootsMessage, type PlanErasureMessage } from "./erasure.ts";
+import type { ErasureRootsMessage, PlanErasureMessage } from "./erasure.ts";
 import type { Batch, ChangeRecord, Ticket, VersionReference } from "../change.ts";
 import type { ClusterRange, SlotDecisions } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
