@@ -4,14 +4,15 @@ import { join } from "node:path";
 import { type Page, expect as shows } from "@playwright/test";
 import { expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
-import { callUntilAnswered, type Json } from "../harness/http.ts";
+import { callUntilAnswered, type Json, send } from "../harness/http.ts";
 import { after, check, step, useCluster, useStoppedCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 import { inBrowser, logIn, openLive } from "../support/log-in.ts";
 import { open } from "../support/navigation.ts";
 import { expectAccessible } from "../support/test.ts";
 
-const LIMIT_MS = 60_000;
+const LIMIT_MS = 120_000;
+const APPROVER = { email: "paula@example.org", password: "correct horse battery" };
 const see = shows.configure({ timeout: LIMIT_MS });
 
 const cluster = useCluster(["--app", join(projectRoot, "examples/accounts"), "--nodes", "3"], "original");
@@ -94,6 +95,23 @@ async function eraseOnTheUsersPage(page: Page): Promise<void> {
   await look(page, "history");
 }
 
+async function approve(address: string): Promise<void> {
+  const { email, password } = APPROVER;
+  const { link } = await cluster.api.people.invite.mutate({ email, name: "Paula", role: "approver", forMs: 3_600_000 });
+  const { origin, hash } = new URL(link);
+  const body = JSON.stringify({ token: hash.slice(1), newPassword: password });
+  const reset = await send({ url: origin, key: "" }, "/api/auth/reset-password", { body, headers: { origin } });
+  expect(reset.status).toBe(200);
+  await inBrowser(async (page) => {
+    await logIn(page, { url: cluster.access.url, ...APPROVER });
+    await openLive(page, address);
+    await page.getByRole("button", { name: "Approve…" }).click();
+    await page.getByRole("dialog").getByLabel("Reason").fill("the request is genuine");
+    await page.getByRole("dialog").getByRole("button", { name: "Approve", exact: true }).click();
+    await see(page.getByRole("dialog")).toHaveCount(0);
+  });
+}
+
 async function askForApproval(page: Page): Promise<void> {
   const { bob, eve } = await people();
   const dialog = page.getByRole("dialog");
@@ -114,12 +132,9 @@ async function askForApproval(page: Page): Promise<void> {
   await see(page.locator("#receipt")).toContainText("It awaits a second person");
   await see(page.getByRole("button", { name: "Approve…" })).toHaveCount(0);
   await look(page, "awaiting-approval");
-  const [asked] = await cluster.api.approvals.list.query();
-  const { token } = await cluster.redoubt("token", "add", "officer", "--role", "approver");
-  const approve = ["approval", "approve", asked?.approvalId ?? "", "--reason", "the request is genuine"];
-  expect(await cluster.command(approve, { environment: { REDOUBT_API_TOKEN: token } })).toMatchObject({ code: 0 });
+  await approve(page.url());
   await see(page.locator("#receipt")).toContainText("confirmed by every replica");
-  await see(page.locator("#receipt")).toContainText("token:officer");
+  await see(page.locator("#receipt")).toContainText(APPROVER.email);
   await see(page.getByRole("main")).toContainText("Nothing is waiting.");
   await page.setViewportSize({ width: 390, height: 844 });
   await look(page, "phone");
