@@ -71,6 +71,7 @@ export const boundaries = [
     external: "any",
     node: true,
   },
+  { folder: "apps/cli/bundle-command.mjs", ours: ["@redoubt/cluster/own-places"], external: ["esbuild"], node: true },
   { folder: "apps/cli/starter/", ours: ["@redoubt/application"], external: ["zod"], node: false },
   {
     folder: "apps/cli/",

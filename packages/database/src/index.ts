@@ -19,7 +19,7 @@ export { auditHash, type AuditRow } from "./manager/audit/audit-chain.ts";
 export * from "./manager/clients.ts";
 export * from "./manager/degrees.ts";
 export type { DeletionKey, DeletionRow, SearchPosition } from "./manager/deletions.ts";
-export type { ErasedObjectRow, ErasureRow, ErasureSearch } from "./manager/erasures.ts";
+export type { ErasureRow, ErasureSearch } from "./manager/erasures.ts";
 export * from "./manager/failures.ts";
 export type { HealthFigureRow } from "./manager/health-figures.ts";
 export * from "./manager/incident-groups.ts";

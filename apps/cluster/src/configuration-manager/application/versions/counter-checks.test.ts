@@ -101,7 +101,9 @@ test("a deployment and a verification name the wrong counters", async () => {
   expect(await wrong()).toEqual(["poll/p7", "poll/p99"]);
   const cursor = await accounts.history.end();
   const applications = { current: "polls", contracts: [], contractOf: () => contract };
-  const verification = new Verification({ ...accounts, applications }, cursor, Object.values(contract.objects));
+  // It has no local index that replicas would audit.
+  const parts = { ...accounts, applications } as unknown as ConstructorParameters<typeof Verification>[0];
+  const verification = new Verification(parts, cursor, Object.values(contract.objects));
   const upgrader = new Upgrader(bundle);
   onTestFinished(verification.release);
   onTestFinished(() => upgrader.close());

@@ -128,11 +128,11 @@ test("a journalled read of a local index is not repeated", async () => {
   };
   const read = {
     ...removed,
-    requestId: "read",
+    requestId: "read" as HistoryChange["requestId"],
     operation: "list",
     reads: [{ object: "row/1", number: 1, bytes }],
     writes: [],
   };
-  const { plan } = await planWithout(removed, [read as HistoryChange], { ...ports, versionOf });
+  const { plan } = await planWithout(removed, [read], { ...ports, versionOf });
   expect(plan.requests.map(({ requestId }) => requestId)).toEqual(["removed"]);
 });
