@@ -22,7 +22,8 @@ await build({
   // An application that a command loads must share these modules with it.
   external: ["@redoubt/application"],
   banner: {
-    js: 'import { createRequire as requireAt } from "node:module"; const require = requireAt(import.meta.url);',
+    js: 'import { createRequire as requireAt } from "node:module"; const bundleUrl = import.meta.url, require = requireAt(bundleUrl);',
   },
-  plugins: [ownPlaces((path) => `new URL(${JSON.stringify(relative(outdir, path))}, import.meta.url).href`)],
+  // The plugin replaces import.meta.url everywhere but in the banner.
+  plugins: [ownPlaces((path) => `new URL(${JSON.stringify(relative(outdir, path))}, bundleUrl).href`)],
 });
