@@ -55,16 +55,21 @@ export class DeletionRepository extends Repository {
     found: readonly DeletionRow[] = [],
     undone: readonly DeletionKey[] = [],
   ): Promise<void> {
-    const { deletion, clusterSetting } = this.client;
     const setting = { value: { ...position }, updatedBy: "manager", updatedAt: new Date() };
-    await this.client.$transaction([
-      deletion.createMany({ data: [...found], skipDuplicates: true }),
-      this.#remove(undone),
-      this.client.$executeRaw`
+    await this.atomically((client) => [
+      client.deletion.createMany({ data: [...found], skipDuplicates: true }),
+      client.$executeRaw`
+        DELETE FROM "Deletion" WHERE ("object", "version") IN (
+          SELECT * FROM unnest(${undone.map(({ object }) => object)}::text[], ${undone.map(({ version }) => version)}::bigint[]))`,
+      client.$executeRaw`
         DELETE FROM "Deletion" d USING "ErasedObject" o, "Erasure" e
          WHERE o."object" = ANY (${found.map(({ object }) => object)}::text[]) AND e."id" = o."erasureId"
            AND e."state" = 'done' AND d."object" = o."object" AND d."version" <= o."through" + 1`,
-      clusterSetting.upsert({ where: { key: POSITION }, create: { key: POSITION, ...setting }, update: setting }),
+      client.clusterSetting.upsert({
+        where: { key: POSITION },
+        create: { key: POSITION, ...setting },
+        update: setting,
+      }),
     ]);
   }
 
@@ -74,12 +79,6 @@ export class DeletionRepository extends Repository {
 
   async removeFrom(slot: number): Promise<void> {
     await this.client.deletion.deleteMany({ where: { slot: { gte: slot } } });
-  }
-
-  #remove(keys: readonly DeletionKey[]) {
-    return this.client.$executeRaw`
-      DELETE FROM "Deletion" WHERE ("object", "version") IN (
-        SELECT * FROM unnest(${keys.map(({ object }) => object)}::text[], ${keys.map(({ version }) => version)}::bigint[]))`;
   }
 
   /** Oldest first. */
