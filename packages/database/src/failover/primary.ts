@@ -18,7 +18,7 @@ export const SERVER_TIMELINE = `CASE WHEN pg_is_in_recovery() THEN '${STANDBY}' 
 export const NO_TIMELINE_CODES = ["42501", "42883", "0A000", "55000"];
 /**
  * An operator may go back to an older copy, so that is used once its successor has been gone for this long. A database with a
- * stamp must also have been stamped since, which `redoubt database accept` does. A master refills its own from its peers.
+ * stamp must also have been stamped since, which `redoubt server database accept` does. A master refills its own from its peers.
  */
 const SUCCESSOR_MS = 60_000;
 
@@ -83,7 +83,7 @@ export async function requirePrimary(client: pg.ClientBase, url: string, check: 
   if (newest && isLaterTimeline(newest.timeline, timeline)) {
     if (performance.now() - newest.seenAtMs < SUCCESSOR_MS) throw refuse("it is a former primary");
     if (known.isStamped && revision <= newest.revision)
-      throw refuse("it is a former primary, or an older copy that needs redoubt database accept");
+      throw refuse("it is a former primary, or an older copy that needs redoubt server database accept");
   }
   known.newest = { timeline, revision, seenAtMs: performance.now() };
   if (check.isStamped && isLaterTimeline(timeline, stamp?.timeline))

@@ -158,7 +158,7 @@ const released = [
   "dispatch 7e9cc10d5cafd497",
   "answer 3dea04dfbfd513dd",
   "report f1440780f819f290",
-  "change a92774d64cd1380d",
+  "change 1715ea76d9484b32",
   "dispatch 6e34ef855c6e48e3",
 ];
 

@@ -18,7 +18,6 @@ import {
   MIGRATED_CONTRACT,
   migratedChecksum,
   SERVED_FILES,
-  sha256,
   verifyBundle,
 } from "../load-application.ts";
 import { deriveBundle, packBundle, unpackBundle } from "../packed-bundle.ts";

@@ -111,7 +111,7 @@ export function EraseDialog({ selection, onClose }: { selection: Selection; onCl
       {...afterPreview(preview, obstacle)}
       onSend={(reason) => run.mutateAsync({ selection, reason, previewId: data?.previewId })}
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt erasure run ${flagsOf(selection)} --dry-run`} />}
+      after={<CommandLine command={`npx redoubt erasure run --dry-run ${flagsOf(selection)}`} />}
     >
       <ErrorText error={error} />
       {data ? (

@@ -120,7 +120,7 @@ const isJournalled = ({ isForReadBatch, survivor }: PendingRequest): boolean =>
 const WITHDRAWN_COUNTERS = {
   expired: "rejected.key-expired",
   shed: "rejected.lane-full",
-  unpinned: "rejected.overloaded",
+  unpinned: "rejected.overload",
 } as const;
 const UNPINNED = "Too few replicas can answer this query at the moment, for example while they build its index.";
 
