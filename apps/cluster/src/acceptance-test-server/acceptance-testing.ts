@@ -102,9 +102,11 @@ export function createAcceptanceTesting(
       const contract = applications.of(effect.applicationVersion)?.contract;
       if (!worker || !contract)
         return answer(effect.test, { kind: "unable", detail: "this version of the application is not loaded" });
-      // The thread rejects a change that is not JSON.
-      const record = hasSecrets && mayLeak(contract, effect) ? parsedRecordOf(contract, effect) : undefined;
       const { secrets } = effect;
+      // Of a change that has been cleared, only a reply that its handler chose is still watched.
+      const isDone = secrets?.length === 0 && operationOf(contract, effect.operation)?.derived;
+      // The thread rejects a change that is not JSON.
+      const record = hasSecrets && !isDone && mayLeak(contract, effect) ? parsedRecordOf(contract, effect) : undefined;
       const find = secrets ? findAmong(secrets) : confidential.find;
       const isSearched = record !== undefined && secrets?.length !== 0;
       worker.test(
