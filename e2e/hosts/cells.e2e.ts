@@ -57,12 +57,13 @@ const started = step(async () => {
   });
 });
 
-/** Shares the deposits among the tenants, and returns the statuses other than 200. */
+/** Shares the deposits among the tenants, and returns the statuses other than 200, with 0 for a broken connection. */
 async function load(tenants: readonly Caller[], count: number): Promise<number[]> {
   const failed: number[] = [];
   const calls = Array.from({ length: CALLERS }, async (_, index) => {
     for (let sent = index; sent < count; sent += CALLERS) {
-      const { status } = await deposit(tenants[index % tenants.length] as Caller, index + 1);
+      const caller = tenants[index % tenants.length] as Caller;
+      const { status } = await deposit(caller, index + 1).catch(() => ({ status: 0 }));
       if (status !== 200) failed.push(status);
     }
   });
