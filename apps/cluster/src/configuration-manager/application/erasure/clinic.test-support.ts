@@ -1,4 +1,4 @@
-/** Erasure over a real database and a history with real digests. The replicas only record what they are told to erase. */
+/** Erasure over a real database and a history with real digests. The replicas only record the orders that they get. */
 import { compileContract, defineContract, secret } from "@redoubt/application/internal";
 import type { ManagerStore } from "@redoubt/database";
 import type { ErasureOrder } from "@redoubt/shared";

@@ -1,6 +1,6 @@
 /**
  * A member whose result of a query differs from that of t+1 others may have a damaged local index, which is no lie
- * (docs/internals/protocol.md §10). It is told to audit its indexes, and declines such reads meanwhile. If it goes on
+ * (docs/internals/protocol.md §10). The regulator asks it to audit its indexes, and it declines such reads meanwhile. If it goes on
  * differing, it is convicted.
  */
 import type { ServerName } from "@redoubt/shared";
