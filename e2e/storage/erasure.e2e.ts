@@ -20,7 +20,10 @@ const [ADA, BOB] = ["qzadaxwvk", "jybobwxzq"];
 const REFERRAL = "vkreferralzx";
 
 const application = join(projectRoot, "e2e/applications/patients");
-const cluster = useCluster(["--app", application, "--production", "--nodes", "3", "--degree", "traffic-regulator=2"]);
+const cluster = useCluster(
+  ["--app", application, "--production", "--nodes", "3", "--degree", "traffic-regulator=2"],
+  "cluster",
+);
 const receivers = new EffectReceivers();
 const { smtpPort } = await receivers.open();
 afterAll(() => receivers.close());
