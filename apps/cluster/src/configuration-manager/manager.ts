@@ -31,7 +31,6 @@ import { type Replication, replicationOf } from "./replication-wiring.ts";
 import { type Security, securityOf } from "./security-wiring.ts";
 import { serverMessagesOf } from "./server-messages.ts";
 import type { ManagerStorage } from "./storage/database.ts";
-import { pruneRegularly } from "./storage/pruning.ts";
 
 const OWN_BEAT_MS = 1_000;
 const HOUSEKEEPING_MS = 60_000;
@@ -136,7 +135,6 @@ export class Manager {
     await monitoring.open();
     await storedData.open();
     await this.erasures.load();
-    pruneRegularly(server, database);
     // A drill may kill a manager and then report to the next one.
     void drills.resume();
     // Only the state explorer uses these marks, so nothing waits for them.

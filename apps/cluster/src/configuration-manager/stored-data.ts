@@ -18,6 +18,7 @@ import { JournalReports } from "./cluster/backups/journal-reports.ts";
 import { SpareData, type StoringComponent } from "./cluster/backups/spare-data.ts";
 import { Copies, type CopiesParts } from "./cluster/retention/copies/copies.ts";
 import { Holds } from "./cluster/retention/holds/holds.ts";
+import { pruneRecords } from "./cluster/retention/pruning.ts";
 import { Retention } from "./cluster/retention/retention.ts";
 import type { Effects } from "./effects/effects.ts";
 import { holdsHistory } from "./membership/history-holders.ts";
@@ -27,6 +28,7 @@ import type { Replication } from "./replication-wiring.ts";
 const REFRESH_MS = 1_000;
 const SWEEP_MS = 5_000;
 const GROWTH_MS = 60_000;
+const PRUNE_MS = 3_600_000;
 /** A cluster that does not serve after this long is backed up anyway. */
 const START_SECONDS = 120;
 
@@ -46,7 +48,7 @@ export function storedDataOf(
   { degrees, admission }: Replication,
   { applications, effects, isServing, removed, repairs, mailbox }: Parts,
 ) {
-  const { server, cluster, database, memory, incidents, jobs, traffic } = base;
+  const { server, cluster, database, feed, memory, incidents, jobs, traffic } = base;
   const { nodes, agents, registry, membership, regulator, state } = base;
   const { log, layout, environment } = server;
   const { data } = environment;
@@ -107,11 +109,12 @@ export function storedDataOf(
     memoryText: () => JSON.stringify(memory.value),
     takeRun: (record) => backups.takeRun(record),
   };
-  const repeat = (failure: string, periodMs: number, work: () => Promise<void>): void =>
-    server.regularly(
-      singleFlight(work, (error) => log.warn({ error: messageOf(error) }, failure)),
-      periodMs,
-    );
+  /** Returns a function that runs the work now. */
+  const repeat = (failure: string, periodMs: number, work: () => Promise<void>): (() => unknown) => {
+    const run = singleFlight(work, (error) => log.warn({ error: messageOf(error) }, failure));
+    server.regularly(run, periodMs);
+    return run;
+  };
   /** To be called once the degrees have been read from the database. */
   const open = async (): Promise<void> => {
     checks.jobs.open();
@@ -127,6 +130,8 @@ export function storedDataOf(
     retention.measureGrowth().catch(() => undefined);
     repeat("journal reports could not be saved", REFRESH_MS, () => reports.refresh(performance.now()));
     repeat("the data of a removed server could not be deleted", SWEEP_MS, () => spares.sweep());
+    const since = Math.max(memory.value.erasesDeletionsSince ?? cluster.startedAt, ...(memory.value.restores ?? []));
+    repeat("old records could not be deleted", PRUNE_MS, () => pruneRecords({ database, feed, holds }, since))();
     void closeIncidentsOfFormerNodes(base).catch(() => undefined);
   };
   return { backups, retention, holds, copies, history, timeline, checks, verifications, relay, open };

@@ -48,7 +48,7 @@ describe("the feed", () => {
 
   test("continues numbering after old events are pruned, even all but one", async () => {
     const { latest } = await managers.store.feed.range();
-    await managers.store.feed.prune(0);
+    await managers.store.feed.prune(0, new Date(at.getTime() + 1));
     expect(await managers.store.feed.range()).toEqual({ oldest: latest, latest });
     expect((await managers.store.feed.append([fact("next")], at))[0]?.number).toBe(latest + 1);
   });

@@ -77,13 +77,20 @@ export class FeedRepository extends Repository {
     return { oldest: Number(_min.number ?? 0n), latest: Number(_max.number ?? 0n) };
   }
 
-  /** Deletes all but the newest `keep` events (at least one, to preserve the numbering). Returns the number deleted. */
-  async prune(keep: number): Promise<number> {
+  /**
+   * Deletes all but the newest `keep` events (at least one, to preserve the numbering). Returns the oldest number left.
+   * @param heldFrom the first event of this time or later stays, with all that follow it
+   */
+  async prune(keep: number, heldFrom: Date): Promise<number> {
     const { latest } = await this.range();
-    const { count } = await this.client.feedEvent.deleteMany({
-      where: { number: { lte: BigInt(latest - Math.max(keep, 1)) } },
+    const newest = latest - Math.max(keep, 1) + 1;
+    const held = await this.client.feedEvent.findFirst({
+      where: { number: { lt: newest }, at: { gte: heldFrom } },
+      orderBy: { number: "asc" },
+      select: { number: true },
     });
-    return count;
+    await this.client.feedEvent.deleteMany({ where: { number: { lt: held?.number ?? newest } } });
+    return (await this.range()).oldest;
   }
 }
 

@@ -31,7 +31,9 @@ function printHold({ id, text, keeps, historyFrom, delays }: Hold): void {
 }
 
 export function registerHolds(erasure: Command): void {
-  const hold = erasure.command("hold").description("keep values from erasure and history from retention");
+  const hold = erasure
+    .command("hold")
+    .description("keep values from erasure, and history and the manager's records from deletion");
   withCommonOptions(hold.command("list", { isDefault: true }).description("list all holds and what each keeps")).action(
     async ({ data, json }: CommonOptions) => {
       const holds = await apiOf(data).holds.list.query();

@@ -1,5 +1,4 @@
 import type { FeedEvent, FeedFact } from "@redoubt/shared";
-import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
 import { ManagerFeed } from "./feed.ts";
@@ -74,20 +73,4 @@ test("a backup manager opens the records as its predecessor left them", async ()
   successor.open(await next.opening);
   expect(await successor.record(fact("i"))).toMatchObject([{ number: Number(last?.number) + 1 }]);
   await next.stop();
-});
-
-test("old events are deleted however few each manager has recorded", async () => {
-  const successor = new ManagerFeed(manager.database, quietLog);
-  await manager.feed.record(fact("x"), fact("y"));
-  const client = new pg.Client(manager.url);
-  await client.connect();
-  await client.query(
-    `UPDATE "FeedEvent" SET "number" = 300000 WHERE "number" = (SELECT max("number") FROM "FeedEvent")`,
-  );
-  await client.end();
-  successor.open(await manager.database.readOpening());
-  await successor.record(fact("z"));
-  await expect
-    .poll(async () => (await manager.database.readOpening()).feed)
-    .toEqual({ oldest: 300_000, latest: 300_001 });
 });

@@ -3,7 +3,7 @@
  * listeners in order. An event that arrives while the database is down is queued and delivered later, not dropped.
  */
 import type { ManagerOpening } from "@redoubt/database";
-import { type FeedEvent, feedEventSchema, type FeedFact, type TrafficCounters } from "@redoubt/shared";
+import { type FeedEvent, type FeedFact, feedEventSchema, type TrafficCounters } from "@redoubt/shared";
 import type { Logger } from "pino";
 import type { EventFeed } from "../api/feed.ts";
 import type { ManagerDatabase } from "./database.ts";
@@ -12,7 +12,6 @@ const REMEMBERED_MAX = 4_000;
 const BATCH_MAX = 200;
 const WAITING_MAX = 50_000;
 const KEPT_MAX = 200_000;
-const PRUNE_EVERY = 10_000;
 
 interface Waiting {
   readonly facts: readonly FeedFact[];
@@ -32,7 +31,6 @@ export class ManagerFeed implements EventFeed {
   #writingAtMs: number | undefined;
   #latest = 0;
   #oldest = 1;
-  #isPruning = false;
   /** The sources of the last events that earlier managers recorded. */
   #recordedBefore: ReadonlySet<string> = new Set();
 
@@ -156,17 +154,11 @@ export class ManagerFeed implements EventFeed {
       if (this.#remembered.length > 2 * REMEMBERED_MAX) this.#remembered = this.#remembered.slice(-REMEMBERED_MAX);
       for (const listener of this.#listeners) listener(event);
     }
-    if (!this.#isPruning && this.#latest - this.#oldest >= KEPT_MAX + PRUNE_EVERY) void this.#prune();
   }
 
-  async #prune(): Promise<void> {
-    this.#isPruning = true;
-    try {
-      await this.#database.persistently((store) => store.feed.prune(KEPT_MAX));
-      this.#oldest = Math.max(this.#oldest, this.#latest - KEPT_MAX + 1);
-    } catch (error) {
-      this.#log.warn({ error: error instanceof Error ? error.message : error }, "old events could not be deleted");
-    }
-    this.#isPruning = false;
+  /** Deletes the oldest events beyond the limit, but none from `heldFrom` on. */
+  async prune(heldFrom: Date): Promise<void> {
+    const oldest = await this.#database.answering((store) => store.feed.prune(KEPT_MAX, heldFrom));
+    this.#oldest = Math.max(this.#oldest, oldest);
   }
 }

@@ -98,7 +98,7 @@ function PlaceDialog({ onClose }: { onClose: () => void }) {
   return (
     <FormDialog
       title="Place a hold"
-      description="What it names is not erased, and retention drops no history, until the hold is lifted."
+      description="Until the hold is lifted, what it names is not erased, and no history, incident or event is deleted."
       action="Place the hold"
       form={form}
       onSend={({ users, objects, historyFrom: age, reason }) =>

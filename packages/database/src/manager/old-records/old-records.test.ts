@@ -1,8 +1,8 @@
 import pg from "pg";
 import { expect, onTestFinished, test } from "vitest";
 import { usePostgres } from "../../testing/postgres.test-support.ts";
-import { RECORDS_KEPT_MS } from "./old-records.ts";
 import { openManagerStore } from "../store.ts";
+import { RECORDS_KEPT_MS } from "./old-records.ts";
 
 const postgres = usePostgres();
 const now = new Date("2030-01-01T00:00:00Z");
@@ -73,7 +73,7 @@ test("finished records go when they are old, and stay while anything needs them"
       JSON.stringify(rows.map((row) => ({ ...filled, ...row }))),
     ]);
   }
-  await store.oldRecords.prune(now);
+  await store.oldRecords.prune(now, now);
   for (const [table, rows] of Object.entries(ROWS)) {
     const [key = ""] = Object.keys(rows[0] ?? {});
     const left = (await client.query(`SELECT "${key}"::text AS key FROM "${table}"`)).rows.map((row) => row.key);

@@ -4,7 +4,7 @@
  */
 import { Repository } from "../repository.ts";
 
-/** How long the manager keeps resolved incidents, sent alerts, decided requests, and ended blocks and signatures. @limit Administration */
+/** How long the manager keeps resolved incidents, sent alerts, decided requests, and ended blocks and signatures, unless a hold keeps them. @limit Administration */
 export const RECORDS_KEPT_MS = 400 * 86_400_000;
 const ROWS_PER_STATEMENT = 1_000;
 
@@ -26,8 +26,9 @@ const OLD: Readonly<Record<string, string>> = {
 };
 
 export class OldRecordRepository extends Repository {
-  async prune(now: Date): Promise<void> {
-    const limit = new Date(now.getTime() - RECORDS_KEPT_MS);
+  /** @param heldFrom a record that was finished at this time or later stays, however old it is */
+  async prune(now: Date, heldFrom: Date): Promise<void> {
+    const limit = new Date(Math.min(now.getTime() - RECORDS_KEPT_MS, heldFrom.getTime()));
     for (const [table, condition] of Object.entries(OLD)) {
       const rows = `SELECT ctid FROM "${table}" it WHERE ${condition} LIMIT ${ROWS_PER_STATEMENT}`;
       const statement = `DELETE FROM "${table}" WHERE ctid = ANY (ARRAY(${rows}))`;

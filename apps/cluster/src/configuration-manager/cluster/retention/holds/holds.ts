@@ -1,6 +1,6 @@
 /**
- * Everything that keeps values from erasure or history from retention, in one list. Both ask here before they destroy anything,
- * and a hold that is about to delay either is reported (docs/operate/erasure.md#holds).
+ * Everything that keeps values from erasure, history from retention, or the manager's records from pruning, in one list. Each asks
+ * here before it destroys anything. A hold that is about to delay erasure or retention is reported (docs/operate/erasure.md#holds).
  */
 import { isOutboxType, isReserved } from "@redoubt/application/internal";
 import type { ManagerStore } from "@redoubt/database";
@@ -85,6 +85,18 @@ export class Holds {
     return holds
       .flatMap(({ historyFrom, ...hold }) => (historyFrom === null ? [] : { ...hold, historyFrom }))
       .sort((one, other) => one.historyFrom - other.historyFrom);
+  }
+
+  /**
+   * Calls `prune` with the time from which the manager's records must stay. No hold is placed until it has finished.
+   * An administrator's hold keeps all of them, because any record may be about what it names. Rejects like {@link on}.
+   */
+  pruning(prune: (heldFrom: Date) => Promise<void>): Promise<void> {
+    return this.#serially(async () => {
+      const holds = (await this.#active()).map(({ hold }) => hold);
+      const times = holds.flatMap(({ reason, historyFrom }) => (reason === "administrator" ? 0 : (historyFrom ?? [])));
+      await prune(new Date(Math.min(Date.now(), ...times)));
+    });
   }
 
   async list(): Promise<ListedHold[]> {
