@@ -94,11 +94,18 @@ export class Erasures {
     this.decided = Math.max(this.decided, number);
   }
 
-  /** Call before a record is repaired. Its copy may be from before an erasure, so all of them are carried out again. */
-  doubt(replica: Replica, step: Step): void {
+  /**
+   * Call before a batch is offered for these corrupt records. The copy may be from before an erasure, and only the plans in
+   * the journal show which, so the pass is repeated with all of them. It changes only what still holds an erased value.
+   */
+  doubt(replica: Replica, step: Step, batch: Batch, records: readonly RecordNumber[]): void {
     if (this.decided === 0) return;
-    if (this.done > 0) journal(replica, step, { kind: "erased", number: 0 }, "synced");
-    this.noteDone(0);
+    const { last } = this.#records;
+    const isNewer = last > 0 && records.every((record) => record > last);
+    if (!isNewer && (batch[0].erasure?.number ?? 0) < this.decided) {
+      if (this.done > 0) journal(replica, step, { kind: "erased", number: 0 }, "synced");
+      this.noteDone(0);
+    }
     this.#retryAt = Math.min(this.#retryAt, step.now + RETRY_MS.first);
     this.#sealed = undefined;
     this.#rewritten = undefined;

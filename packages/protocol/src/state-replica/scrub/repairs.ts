@@ -117,7 +117,7 @@ export class Repairs {
     else if (other && "kind" in other && other.kind !== "snapshotPart") this.#trials = [{ number, record: other }];
     else if (number === 0)
       this.#trials = [{ number, record: { kind: "identity", identity: replica.journal.identity } }];
-    if (known) replica.erasures.doubt(replica, step);
+    if (known) replica.erasures.doubt(replica, step, known.records, [number]);
     this.#tryNext(step);
   }
 
@@ -168,7 +168,8 @@ export class Repairs {
     this.#trials = batch[0].erasure
       ? this.#replacements(replica, batch, [...wanted.parents.values()])
       : [...this.#damaged].flatMap((number) => distinct.flatMap((each) => trialsOf(number, batch, each)));
-    if (this.#trials.length > 0) replica.erasures.doubt(replica, step);
+    const records = this.#trials.map(({ number }) => number);
+    if (records.length > 0) replica.erasures.doubt(replica, step, batch, records);
     this.#tryNext(step);
     // No record is corrupt, yet the change is missing: other bytes with a valid checksum are in its place.
     if (!this.#isTrying) report(replica, step, "found", -1, batch);

@@ -18,8 +18,8 @@ import {
   verified,
 } from "../../testing/toy.test-support.ts";
 import { Member } from "../member.test-support.ts";
-import { PERIOD_MS, ScrubbedMember } from "./scrubbed-member.test-support.ts";
 import type { StateReplicaConfiguration } from "../types.ts";
+import { PERIOD_MS, ScrubbedMember } from "./scrubbed-member.test-support.ts";
 
 let member: ScrubbedMember;
 let holder: ToyHolder;
@@ -172,6 +172,45 @@ describe("a damaged record", () => {
     member.pass(1_000);
     expect(member.repaired).toEqual([number]);
     expect(member.checksums()[0]?.checksum).toBe(checksumOf(batch));
+  });
+
+  describe("after an erasure", () => {
+    const finishErasure = (number: number, at: number): void => {
+      member.decide(slot(at, { kind: "erased", number, plan: new Uint8Array() }));
+      member.serveDisk();
+      const { token = 0 } = member.kept.findLast((effect) => effect.kind === "erasureJob") ?? {};
+      const result = { kind: "rewritten", snapshot: null } as const;
+      member.step({ kind: "erasureEnded", token, result, now: member.now, wall: member.now });
+    };
+
+    beforeEach(() => {
+      finishErasure(1, 7);
+      for (const value of [103, 104]) {
+        const change = holder.change(order({ to: 1, amount: value }, { operation: "deposit" }), { "account/1": value });
+        changes.push(change);
+        member.change(change);
+        member.decide(slot(value === 103 ? 8 : 10, verified(change)));
+        if (value === 103) finishErasure(2, 9);
+      }
+      member.serveDisk();
+      member.kept.splice(0);
+    });
+
+    test.each([
+      ["repeats the pass if it is older than all erasures", 1, 0],
+      ["repeats the pass if it is older than the last erasure", 3, 0],
+      ["needs no pass if it is newer than the last erasure", 4, 2],
+    ])("%s", (_, nth, done) => {
+      const number = member.numberOf("accepted", nth);
+      member.damaged.add(number);
+      member.scrub();
+      supply(changes[nth]);
+      member.pass(1_000);
+      expect(member.repaired).toEqual([number]);
+      expect(member.kept.some(({ kind }) => kind === "erasureJob")).toBe(done === 0);
+      member.restart();
+      expect(member.core.erasures.done).toBe(done);
+    });
   });
 
   test("keeps the pass from completing until it is repaired", () => {
