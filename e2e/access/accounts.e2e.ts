@@ -7,7 +7,7 @@ import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { searchFolder } from "../conduit/search.ts";
 import { EffectReceivers } from "../effects/effect-receivers.ts";
 import { call as callOnce, callUntilAnswered } from "../harness/http.ts";
-import { after, check, useCluster, useStoppedCluster } from "../harness/suite.ts";
+import { after, check, scratch, useCluster, useStoppedCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 import { inBrowser } from "../support/log-in.ts";
 import { setMailServer } from "../support/mail-server.ts";
@@ -26,7 +26,7 @@ const receivers = new EffectReceivers();
 const { smtpPort } = await receivers.open();
 afterAll(() => receivers.close());
 
-const backupFile = (): string => join(cluster.data, "..", "accounts.backup");
+const backupFile = (): string => join(scratch.data, "accounts.backup");
 const call = (operation: string, input: object, token = "") =>
   callUntilAnswered({ url: caller.url, key: token }, operation, input, { deadlineMs: LIMIT_MS });
 const tokenOf = async (operation: string, input: object): Promise<string> =>

@@ -5,7 +5,7 @@ import { type Page, expect as shows } from "@playwright/test";
 import { expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { callUntilAnswered, type Json, send } from "../harness/http.ts";
-import { after, check, step, useCluster, useStoppedCluster } from "../harness/suite.ts";
+import { after, check, scratch, step, useCluster, useStoppedCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 import { inBrowser, logIn, openLive } from "../support/log-in.ts";
 import { open } from "../support/navigation.ts";
@@ -17,7 +17,7 @@ const see = shows.configure({ timeout: LIMIT_MS });
 
 const cluster = useCluster(["--app", join(projectRoot, "examples/accounts"), "--nodes", "3"], "original");
 const restored = useStoppedCluster("restored");
-const file = (name: string): string => join(cluster.data, "..", name);
+const file = (name: string): string => join(scratch.data, name);
 
 const call = async (operation: string, input: object, token = ""): Promise<Json> => {
   const reply = await callUntilAnswered({ url: cluster.caller.url, key: token }, operation, input, {

@@ -13,7 +13,7 @@ import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { ApplicationFolders, EXPLOIT_AMOUNT, WEAK_BANK, WITH_UPGRADE } from "../applications/application-folders.ts";
 import { type Caller, callUntilAnswered, closeConnections } from "../harness/http.ts";
 import { builtRelease } from "../harness/release.ts";
-import { check, countFrom, step, useStoppedCluster } from "../harness/suite.ts";
+import { check, countFrom, scratch, step, useStoppedCluster } from "../harness/suite.ts";
 import { pause, until } from "../harness/wait.ts";
 import { balance } from "../load/bank.ts";
 
@@ -134,7 +134,7 @@ check("the manual's lines keep a SQL copy, also across a restart of theirs", asy
   const manual = readFileSync(join(projectRoot, "docs/operate/history.md"), "utf8");
   const [, lines = ""] = /```sh\n(sqlite3 [^`]+)```/.exec(manual) ?? [];
   const script = lines.replace("npx redoubt", `"${process.execPath}" "${redoubtProgram}"`);
-  const cwd = join(cluster.data, "..");
+  const cwd = scratch.data;
   const query = async (sql: string) =>
     (await run("sqlite3", ["-cmd", ".timeout 5000", "copy.db", sql], { cwd })).stdout.trim();
   for (const customer of [500, 501]) {

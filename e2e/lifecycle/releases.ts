@@ -3,11 +3,12 @@ import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
+import { scratch } from "../harness/suite.ts";
 import { newestFactors, type Release, unitsOf } from "./model.ts";
 import type { Service } from "./service.ts";
 
 export function folderOf(service: Service, release: Release): string {
-  const folder = join(service.cluster.data, "..", service.newName());
+  const folder = join(scratch.data, service.newName());
   cpSync(fileURLToPath(new URL("../applications/payments", import.meta.url)), folder, { recursive: true });
   writeFileSync(join(folder, "release.ts"), `export const release = ${JSON.stringify(release)};\n`);
   return folder;

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
+import { scratch } from "../harness/suite.ts";
 import { wipeMaster } from "../storage/wipe-master.ts";
 import { SNAPSHOT_FROM, wipeReplica } from "../storage/wipe-replica.ts";
 import { repairable, repairEntries } from "./repairs.ts";
@@ -21,7 +22,7 @@ async function fill(service: Service): Promise<void> {
 }
 
 async function exported(service: Service): Promise<string> {
-  const file = join(service.cluster.data, "..", `${service.newName()}.jsonl`);
+  const file = join(scratch.data, `${service.newName()}.jsonl`);
   await service.cluster.redoubt("data", "export", file);
   return readFileSync(file, "utf8");
 }

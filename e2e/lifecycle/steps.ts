@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { expect } from "vitest";
 import { removeData } from "../../tooling/setup/scratch.mjs";
+import { scratch } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 import { erase } from "./erasures.ts";
 import { ACCOUNTS, branchOf, FIRST_PASSWORD } from "./model.ts";
@@ -67,7 +68,7 @@ async function dropHistory(service: Service): Promise<void> {
 }
 
 async function backUp(service: Service): Promise<void> {
-  const file = join(service.cluster.data, "..", `${service.newName()}.backup`);
+  const file = join(scratch.data, `${service.newName()}.backup`);
   await service.cluster.redoubt("backup", file);
   service.backup = { file, model: structuredClone(service.model) };
 }

@@ -6,7 +6,7 @@ import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { searchFolder } from "../conduit/search.ts";
 import { EffectReceivers } from "../effects/effect-receivers.ts";
 import { call as callOnce, callUntilAnswered, type Json } from "../harness/http.ts";
-import { after, check, useCluster } from "../harness/suite.ts";
+import { after, check, scratch, useCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 import { inBrowser, logIn, openLive } from "../support/log-in.ts";
 import { setMailServer } from "../support/mail-server.ts";
@@ -44,7 +44,7 @@ const erase = (...flags: string[]) => cluster.redoubt("erasure", "run", "--user"
 
 /** A backup has the journals and the rows of every database, which PostgreSQL's own files may have compressed. */
 async function backUp(name: string): Promise<string> {
-  const folder = join(cluster.data, "..", name);
+  const folder = join(scratch.data, name);
   mkdirSync(folder);
   await cluster.redoubt("backup", "create", join(folder, "backup.tar.gz"));
   return folder;

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, renameSync, statSync } from "node:f
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import { callUntilAnswered, closeConnections, type Json } from "../harness/http.ts";
-import { after, check, useCluster, useStoppedCluster } from "../harness/suite.ts";
+import { after, check, scratch, useCluster, useStoppedCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 import { assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.ts";
 import { checkMasters } from "../service/state-checks.ts";
@@ -28,7 +28,7 @@ beforeAll(async () => {
 });
 afterAll(() => load?.abandon());
 
-const beside = (name: string): string => join(cluster.data, "..", name);
+const beside = (name: string): string => join(scratch.data, name);
 const transfer = (from: number, idempotencyKey?: string) =>
   callUntilAnswered(caller, "transfer", { from, to: from + 1, amount: 1 }, idempotencyKey ? { idempotencyKey } : {});
 

@@ -7,9 +7,9 @@ import { check, step, useStoppedCluster } from "../../harness/suite.ts";
 import { until } from "../../harness/wait.ts";
 import {
   Account,
+  DAMAGES,
   type Damage,
   damage,
-  DAMAGES,
   fail,
   LIMIT_MS,
   replace,
@@ -216,8 +216,9 @@ check("without both databases and the user key: a degraded backup, and a restore
   );
   await cluster.stop();
 
+  const backup = copy("degraded.backup");
   cluster.data = copy("restored");
-  await succeed(cluster, "restore", join(cluster.data, "..", "degraded.backup"), "--allow-revoked-credentials");
+  await succeed(cluster, "restore", backup, "--allow-revoked-credentials");
   await fail(cluster, /manager's database is refused: it is empty/, "up", "--detach");
   await succeed(cluster, "server", "database", "accept", "manager");
   expect(await succeed(cluster, "up", "--detach")).toContain("warning: the login database is refused");

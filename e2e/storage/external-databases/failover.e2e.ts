@@ -12,7 +12,7 @@ import {
   startDebianPostgres,
 } from "../../../apps/cluster/src/adapters/testing/debian-postgres.ts";
 import { callUntilAnswered, send } from "../../harness/http.ts";
-import { check, step, useStoppedCluster } from "../../harness/suite.ts";
+import { check, scratch, step, useStoppedCluster } from "../../harness/suite.ts";
 import { until } from "../../harness/wait.ts";
 import { Browser } from "../../support/cookie-browser.ts";
 
@@ -158,7 +158,7 @@ check("the master stores its metadata on the new primary, and a backup works", [
   const reply = await callUntilAnswered(cluster.caller, "deposit", input, { idempotencyKey: randomUUID() });
   expect(reply.status, reply.text).toBe(200);
   await cluster.healthy(LIMIT_MS);
-  await cluster.redoubt("backup", join(cluster.data, "..", "failover.backup"));
+  await cluster.redoubt("backup", join(scratch.data, "failover.backup"));
 });
 
 check("an older copy that was not promoted is still refused", [failedOver], async () => {

@@ -11,7 +11,7 @@ import { hasPgBouncer, startPgBouncer } from "../../../apps/cluster/src/adapters
 import { PASSWORD, startDebianPostgres } from "../../../apps/cluster/src/adapters/testing/debian-postgres.ts";
 import { selfSigned } from "../../../apps/cluster/src/adapters/testing/self-signed.ts";
 import { callUntilAnswered } from "../../harness/http.ts";
-import { check, useStoppedCluster } from "../../harness/suite.ts";
+import { check, scratch, useStoppedCluster } from "../../harness/suite.ts";
 import { until } from "../../harness/wait.ts";
 import { balance } from "../../load/bank.ts";
 import { attack } from "../../support/attack.ts";
@@ -52,7 +52,7 @@ afterAll(async () => {
 const cluster = useStoppedCluster("external");
 
 const running = check("the cluster starts on the external server, and runs no database of its own", async () => {
-  const authority = join(cluster.data, "..", "database.crt");
+  const authority = join(scratch.data, "database.crt");
   writeFileSync(authority, tls.certificate);
   process.env.SSL_CERT_FILE = authority;
   const modes = [
@@ -93,12 +93,12 @@ check("a backup through the pooler leaves no lock, and restores onto bundled dat
   expect(reply.status, reply.text).toBe(200);
   const saved = await balance(cluster.caller, CUSTOMER);
   const clients = (await cluster.redoubt("client", "list")).map(({ client }: { client: string }) => client);
-  const file = join(cluster.data, "..", "external.backup");
+  const file = join(scratch.data, "external.backup");
   await cluster.redoubt("backup", file);
   await cluster.stop();
   expect(await postgres.query("SELECT objid FROM pg_locks WHERE locktype = 'advisory'")).toStrictEqual([]);
 
-  cluster.data = join(cluster.data, "..", "restored");
+  cluster.data = join(scratch.data, "restored");
   // The start must find the build that the restore used, whichever one the suite prefers.
   delete process.env.REDOUBT_POSTGRES;
   await cluster.redoubt("restore", file, "--allow-revoked-credentials", "--postgres", "npm");
