@@ -9,6 +9,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { readScriptFlags } from "../setup/script-flags.mjs";
+import { scripts } from "../setup/scripts.mjs";
 import { projectRoot } from "../setup/workspaces.mjs";
 import { bundleSimulator } from "./bundle.mjs";
 import { applyPatch, readMutants } from "./patches.mjs";
@@ -17,6 +19,14 @@ import { verdictOf } from "./verdict.mjs";
 /** @typedef {import("./patches.mjs").Mutant} Mutant */
 /** @typedef {import("./patches.mjs").Scenario} Scenario */
 /** @typedef {import("./verdict.mjs").Outcome} Outcome */
+
+const script = /** @type {import("../setup/scripts.mjs").Script} */ (scripts.mutants);
+const usage = readScriptFlags("mutants", script, process.argv.slice(2));
+if (usage) {
+  if ("help" in usage) process.stdout.write(usage.help);
+  else process.stderr.write(`${usage.wrong} (add --help for usage)\n`);
+  process.exit("help" in usage ? 0 : 2);
+}
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

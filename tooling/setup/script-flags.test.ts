@@ -30,6 +30,13 @@ describe("npm scripts", () => {
       expect(readScriptFlags(name, scripts[name] as NonNullable<(typeof scripts)[string]>, args)).toBeUndefined();
   });
 
+  test("the mutants' runner answers --help and a wrong flag when it is called directly", () => {
+    const call = (flag: string) => spawnSync(process.execPath, ["tooling/mutants/run.mjs", flag], { cwd: root });
+    const help = call("--help");
+    expect([help.status, String(help.stdout)]).toEqual([0, expect.stringContaining("--no-control")]);
+    expect(call("--sedonds").status).toBe(2);
+  });
+
   test("a wrong flag starts nothing, exits with 2, and is one line of JSON with --json", () => {
     const { status, stdout } = run("drills", "--data", "--json");
     expect(status).toBe(2);
