@@ -1,4 +1,4 @@
-/** End users of the application. Their blocks are lifted through `hosts`. */
+/** End users of the application. Their blocks are lifted through `blocks`. */
 import { userOf } from "@redoubt/application/internal";
 import { isUserId, userPrincipal } from "@redoubt/shared";
 import { z } from "zod";
