@@ -68,14 +68,26 @@ describe("a change", () => {
     });
   });
 
-  it("is signed within 20 ms, together with all batches sent meanwhile", () => {
-    const { server, digest } = sentChange();
+  it("is signed as it leaves, unless the last signature is less than 20 ms old", () => {
+    const { server } = sentChange();
+    server.wait(20);
     server.dispatch(deposit(1, "b"));
     server.finish(server.last(), { "account/1": 102 });
+    const digests = [digestOf(server.changes()[0] as ChangeRecord)];
+    expect(server.sent("state-replica", "evidence")).toMatchObject(MEMBERS.map((to) => ({ to, message: { digests } })));
+  });
+
+  it("is otherwise signed within 20 ms, together with all batches sent meanwhile", () => {
+    const { server } = sentChange();
+    for (const [index, name] of ["b", "c"].entries()) {
+      server.dispatch(deposit(1, name));
+      server.finish(server.last(), { "account/1": 102 + index });
+    }
+    expect(server.sent("state-replica", "evidence")).toEqual([]);
     server.wait(20);
     const evidence = server.sent("state-replica", "evidence");
     expect(evidence.map(({ to }) => to)).toEqual([...MEMBERS]);
-    const digests = [digest, digestOf(server.changes()[0] as ChangeRecord)];
+    const digests = [...new Set(server.changes().map(digestOf))];
     expect(evidence[0]?.message).toMatchObject({ digests, signature: `signed ${digestEvidence(nodeHasher, digests)}` });
   });
 });

@@ -66,6 +66,7 @@ export class Outgoing {
   #unsigned: Digest[] = [];
   readonly #unsignedFor = new Set<ServerName>();
   #signAt: number | undefined;
+  #signedAt = Number.NEGATIVE_INFINITY;
   #retryAt: number | undefined;
   /** Recent latency from a change to its acknowledgement. */
   readonly #adaptiveTimeout = new AdaptiveTimeout(RETRY_MS);
@@ -104,7 +105,8 @@ export class Outgoing {
     this.#unsigned.push(digest);
     this.#signAt ??= step.now + EVIDENCE_MS;
     this.#retryAt ??= step.now + this.#retryMs;
-    if (this.#unsigned.length >= EVIDENCE_MAX) this.#sign(engine, step);
+    // A signature that travels with a batch does not wake the members a second time.
+    if (this.#unsigned.length >= EVIDENCE_MAX || step.now - this.#signedAt >= EVIDENCE_MS) this.#sign(engine, step);
     for (const oldest of this.#byDigest.values()) {
       if (this.#entries <= KEPT_MAX) return;
       this.#forget(oldest);
@@ -119,6 +121,7 @@ export class Outgoing {
     this.#unsigned = [];
     this.#unsignedFor.clear();
     this.#signAt = undefined;
+    this.#signedAt = step.now;
   }
 
   #forget(sent: SentBatch): void {

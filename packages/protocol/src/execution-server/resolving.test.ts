@@ -68,7 +68,7 @@ it("sends the open batch ahead of a fetch whose scope rests on it", () => {
       .dispatch(request(to, to + 10))
       .flatMap((each) => (each.kind === "send" && each.to === MEMBERS[0] ? each.message.kind : []));
   expect(kinds(3)).toEqual(["fetch"]);
-  expect(kinds(1)).toEqual(["change", "fetch"]);
+  expect(kinds(1)).toEqual(["change", "evidence", "fetch"]);
 });
 
 it("fetches upcoming index pages together with a missing one, and does not list them as reads", () => {
