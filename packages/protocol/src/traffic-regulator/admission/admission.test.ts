@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
+import { type Dispatched, fails, MEMBERS, PACING_MS, PASS, Stage } from "../stage.test-support.ts";
 import { configurationOf } from "../stage-cast.test-support.ts";
-import { type Dispatched, fails, MEMBERS, PASS, PACING_MS, Stage } from "../stage.test-support.ts";
 
 const typeOf = (stage: Stage, exchange: string): string =>
   (JSON.parse(stage.responses.get(exchange)?.bodyText ?? "{}") as { type?: string }).type?.split("/").at(-1) ?? "";
@@ -395,6 +395,6 @@ test("a new server gets a few requests at once, and one more for each that succe
   const atOnce = stage.dispatches.length - before;
   expect(atOnce).toBe(16);
   for (const dispatched of stage.dispatches.slice(before)) stage.answerAll(dispatched);
-  stage.pass(PACING_MS);
+  stage.pass(2 * PACING_MS);
   expect(stage.dispatches.length - before).toBe(3 * atOnce);
 });

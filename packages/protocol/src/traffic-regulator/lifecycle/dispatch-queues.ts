@@ -1,20 +1,9 @@
-/**
- * Paces dispatches, so that requests which arrive while a server is busy reach it together and form one batch
- * (docs/internals/protocol.md §3). A request for an idle server leaves at the end of its step.
- */
+/** Collects the orders for each execution server, so that they reach it together and form one batch (docs/internals/protocol.md §3). */
 import { type DispatchOrder, type Epoch, LIMITS, type ServerName, sizeOfPin } from "@redoubt/shared";
 import { type BaseContext, sendTo } from "../context.ts";
 import type { Attempt } from "../logs/index.ts";
+import { Pace } from "./pace.ts";
 
-/**
- * A dispatch holds up the next until its first reply, but at most for this multiple of the recent response time,
- * so that slow handlers do not leave workers idle.
- */
-const WAIT_SHARE = 1.5;
-const WAIT_MIN_MS = 5;
-const WAIT_MAX_MS = 200;
-/** The weight of a new response time in the mean. */
-const MEAN_SHARE = 1 / 8;
 /** Characters of input in one dispatch. A character takes up to three bytes of its frame. */
 const CHARACTERS_MAX = 256 * 1024;
 
@@ -23,12 +12,10 @@ interface ServerQueue {
   characters: number;
   /** The testers of the queued orders. They stay the same, because a batch has one set of testers. */
   testers: { readonly epoch: Epoch; readonly servers: readonly ServerName[] } | undefined;
-  /** The last dispatch; undefined once one of its requests has ended. */
-  last: { readonly orders: readonly DispatchOrder[]; readonly waitUntil: number } | undefined;
-  responseMs: number;
+  /** The orders of the last dispatch, until one of its requests has ended. */
+  last: readonly DispatchOrder[] | undefined;
+  readonly pace: Pace;
 }
-
-const dueAt = ({ last }: ServerQueue): number => last?.waitUntil ?? Number.NEGATIVE_INFINITY;
 
 type Context = Pick<BaseContext, "step" | "traffic">;
 
@@ -39,7 +26,7 @@ export class DispatchQueues {
   #of(server: ServerName): ServerQueue {
     let queue = this.#queues.get(server);
     if (!queue) {
-      queue = { orders: [], characters: 0, testers: undefined, last: undefined, responseMs: 0 };
+      queue = { orders: [], characters: 0, testers: undefined, last: undefined, pace: new Pace() };
       this.#queues.set(server, queue);
     }
     return queue;
@@ -60,24 +47,25 @@ export class DispatchQueues {
       this.#send(regulator, server, queue);
   }
 
-  /** An attempt has ended. If it was in the last dispatch, the next need not wait. */
+  /** The first attempt of the last dispatch that ends counts as its answer. */
   ended({ server, dispatch, startedAt }: Attempt, now: number): void {
     const queue = this.#of(server);
-    queue.responseMs += (Math.min(now - startedAt, WAIT_MAX_MS / WAIT_SHARE) - queue.responseMs) * MEAN_SHARE;
-    if (dispatch && queue.last?.orders.includes(dispatch)) queue.last = undefined;
+    queue.pace.took(now - startedAt);
+    if (!dispatch || !queue.last?.includes(dispatch)) return;
+    queue.pace.answered(queue.orders.length, now);
+    queue.last = undefined;
   }
 
   /** Call at the end of every step. */
   flush(regulator: Context): void {
     for (const [server, queue] of this.#queues)
-      if (queue.orders.length > 0 && regulator.step.now >= dueAt(queue)) this.#send(regulator, server, queue);
+      if (regulator.step.now >= queue.pace.dueAt(queue.orders.length)) this.#send(regulator, server, queue);
   }
 
   #send(regulator: Context, server: ServerName, queue: ServerQueue): void {
     sendTo(regulator, "execution-server", server, { kind: "dispatch", orders: queue.orders });
-    const { now } = regulator.step;
-    const waitMs = Math.min(WAIT_MAX_MS, Math.max(WAIT_MIN_MS, WAIT_SHARE * queue.responseMs));
-    queue.last = { orders: queue.orders, waitUntil: now + waitMs };
+    queue.pace.sent(queue.orders.length, regulator.step.now);
+    queue.last = queue.orders;
     queue.orders = [];
     queue.characters = 0;
     queue.testers = undefined;
@@ -85,7 +73,7 @@ export class DispatchQueues {
 
   get wakeAt(): number {
     let at = Number.POSITIVE_INFINITY;
-    for (const queue of this.#queues.values()) if (queue.orders.length > 0) at = Math.min(at, dueAt(queue));
+    for (const { pace, orders } of this.#queues.values()) at = Math.min(at, pace.dueAt(orders.length));
     return at;
   }
 }

@@ -20,11 +20,20 @@ describe("requests that arrive while their server is busy", () => {
     return { stage, first };
   }
 
-  test("leave in one dispatch with equal testers as soon as the previous one has a reply", () => {
+  test("leave in one dispatch with equal testers as soon as the caller of the previous one is back", () => {
     const { stage, first } = busy();
     stage.answerAll(first);
-    expect(dispatchSizes(stage)).toEqual([1, 3]);
+    expect(dispatchSizes(stage)).toEqual([1]);
+    stage.admit("alice", { object: "a" });
+    expect(dispatchSizes(stage)).toEqual([1, 4]);
     expect(new Set(stage.dispatches.slice(1).map(({ ticket }) => ticket.body.testers.join())).size).toBe(1);
+  });
+
+  test("wait only briefly for a caller that does not come back", () => {
+    const { stage, first } = busy();
+    stage.answerAll(first);
+    stage.pass(1);
+    expect(dispatchSizes(stage)).toEqual([1, 3]);
   });
 
   test("wait longer behind a server that has been slow, but never more than 200 ms", () => {

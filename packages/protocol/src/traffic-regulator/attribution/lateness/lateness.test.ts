@@ -1,8 +1,8 @@
 /** How the regulator handles late attempts. Scripted node agents supply the CPU readings. */
 import { expect, test } from "vitest";
 import { computing, crowded, type Dispatched, idling, Stage, starving, stopped } from "../../stage.test-support.ts";
-import { OverloadWatch } from "./overload-watch.ts";
 import { AttemptTimeouts } from "./attempt-timeouts.ts";
+import { OverloadWatch } from "./overload-watch.ts";
 
 function passAlive(stage: Stage, ms: number): void {
   for (let passed = 0; passed < ms; passed += 200) {
@@ -54,7 +54,10 @@ test("consecutive late requests are one overload event, and fewer are admitted u
   expect(stage.core.logs.L3).toBe(20);
   expect(stage.factsOf("discardServer")).toEqual([]);
   stage.processor = idling;
-  for (let next = 0; next < stage.dispatches.length; next++) stage.answerAll(stage.dispatches[next] as Dispatched);
+  for (let next = 0; next < stage.dispatches.length; next++) {
+    stage.answerAll(stage.dispatches[next] as Dispatched);
+    if (next === stage.dispatches.length - 1) passAlive(stage, 200);
+  }
   expect(requests.map((exchange) => stage.status(exchange))).toEqual(requests.map(() => 200));
   passAlive(stage, 31_000);
   expect(stage.factsOf("machineSlowOver")).toHaveLength(1);

@@ -74,7 +74,8 @@ function judgeRound(regulator: LifecycleContext, round: Round): void {
     }
   }
   if (round.reads.size === 0) {
-    reads.rounds.delete(round.id);
+    reads.pace.took(now - round.startedAt);
+    reads.end(round, now);
     reads.timeout.took(now - round.startedAt);
   } else if (isStuck) {
     const others = round.domain.members.filter((member) => !round.asked.get(member) && needsResultsOf(round, member));

@@ -13,13 +13,6 @@ import { isReading, ROUNDS_MAX, readPointOf } from "./queue.ts";
 import { attestedResult } from "./results.ts";
 import { LATE_MS, type OpenRead, type Round } from "./state.ts";
 
-/**
- * A round costs six messages and two hand-overs to test threads, which is more than a small read itself. So while a round is
- * open, further reads wait for it to end and then travel together. In case it is slow, the next round starts after this time.
- */
-const GATHER_MS = 5;
-/** The same, with two or more rounds open. */
-const PACE_MS = 20;
 const OPEN_MAX = 8;
 /** Characters of input in one round. A character takes up to three bytes of its frame. */
 const CHARACTERS_MAX = 256 * 1024;
@@ -35,16 +28,23 @@ export function advanceDerivedReads(regulator: LifecycleContext): void {
   const { reads } = regulator.lifecycle;
   const { now } = regulator.step;
   for (const round of reads.rounds.values()) if (now >= round.dueAt) onLate(regulator, round);
-  while (now >= nextRoundAt(regulator)) startRound(regulator);
+  if (now >= nextRoundAt(regulator)) startRounds(regulator);
   reads.wakeAt = nextRoundAt(regulator);
   for (const { dueAt } of reads.rounds.values()) reads.wakeAt = Math.min(reads.wakeAt, dueAt);
 }
 
 function nextRoundAt({ lifecycle: { reads } }: LifecycleContext): number {
-  const { queue, rounds, startedAt } = reads;
-  if (queue.length === 0 || rounds.size >= OPEN_MAX) return Number.POSITIVE_INFINITY;
-  if (rounds.size === 0 || queue.length >= ROUND_READS_MAX) return Number.NEGATIVE_INFINITY;
-  return startedAt + (rounds.size === 1 ? GATHER_MS : PACE_MS);
+  const { queue, rounds, pace } = reads;
+  if (rounds.size >= OPEN_MAX) return Number.POSITIVE_INFINITY;
+  return queue.length >= ROUND_READS_MAX ? Number.NEGATIVE_INFINITY : pace.dueAt(queue.length);
+}
+
+/** Starts a round for each domain that has waiting reads. */
+function startRounds(regulator: LifecycleContext): void {
+  const { reads } = regulator.lifecycle;
+  const waiting = reads.queue.length;
+  while (reads.queue.length > 0 && reads.rounds.size < OPEN_MAX) startRound(regulator);
+  if (reads.rounds.size > 0) reads.pace.sent(waiting - reads.queue.length, regulator.step.now);
 }
 
 /** Takes the oldest waiting read, and others of its domain. */
@@ -86,7 +86,6 @@ function startRound(regulator: LifecycleContext): void {
     dueAt: now + LATE_MS * stretchOf(regulator),
   };
   reads.rounds.set(round.id, round);
-  reads.startedAt = now;
   const avoided = avoidedMembers(regulator, domain);
   const testers = sharedTesters(domain, avoided, now);
   for (const member of domain.members)
@@ -150,7 +149,7 @@ function onLate(regulator: LifecycleContext, round: Round): void {
     if (isReading(read.request)) retry(regulator, read.request, isOver ? ROUNDS_MAX : Number(!hasEnded));
   }
   if (round.reads.size === 0) {
-    reads.rounds.delete(round.id);
+    reads.end(round, now);
     return;
   }
   for (const member of domain.members) {

@@ -4,6 +4,7 @@ import { AdaptiveTimeout } from "../../../adaptive-timeout.ts";
 import type { PinOrder } from "../../attribution/index.ts";
 import type { Domain } from "../../leases/index.ts";
 import type { PendingRequest } from "../../logs/index.ts";
+import { Pace } from "../pace.ts";
 import { Doubts } from "./doubts.ts";
 import { ReadPoints } from "./read-points.ts";
 
@@ -72,8 +73,13 @@ export class DerivedReads {
   queue: PendingRequest[] = [];
   /** The members that have ever been late. */
   readonly members = new Map<ServerName, MemberRecord>();
-  /** The number of rounds so far, and the start of the last. */
+  /** The number of rounds so far. */
   started = 0;
-  startedAt = Number.NEGATIVE_INFINITY;
+  readonly pace = new Pace();
   wakeAt = Number.POSITIVE_INFINITY;
+
+  end(round: Round, now: number): void {
+    this.rounds.delete(round.id);
+    if (this.rounds.size === 0) this.pace.answered(this.queue.length, now);
+  }
 }
