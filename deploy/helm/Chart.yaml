@@ -5,6 +5,6 @@ type: application
 version: 0.4.0
 appVersion: "0.4.0"
 annotations:
-  redoubt/data-format: "20"
+  redoubt/data-format: "21"
 # StatefulSets that count from 1, and tokens that name their node.
 kubeVersion: ">=1.30.0-0"

@@ -230,6 +230,8 @@ export interface AcceptanceTestEffect {
   readonly secrets?: readonly Secret[];
   /** The test gets a multiple of its time limit, because it may have passed just within that limit elsewhere. */
   readonly isPatient?: boolean;
+  /** An earlier release took the change, and may have answered it after other checks than today's. */
+  readonly isFormer?: boolean;
   /** Canonical JSON text of {status, body}. */
   readonly reply: string;
 }

@@ -37,7 +37,17 @@ describe("a batch", () => {
   });
 
   it("has the digest that journals and decisions already refer to", () => {
-    expect(summary.digest).toMatchInlineSnapshot(`"935729029c13b273d3782f945b0cbb46ec137606d20afe51c01bf33b96688b44"`);
+    expect(summary.digest).toMatchInlineSnapshot(`"6337fc9bd1ef79f50764f5038eceb34004e616f4260fe0b4d9b790af4be8c99f"`);
+  });
+
+  it("of an earlier release keeps its digest, and is read as one", () => {
+    const mark = (record: ChangeRecord): ChangeRecord => ({
+      ...record,
+      ticket: { body: { ...record.ticket.body, isFormer: true }, entries: {} },
+    });
+    const former: Batch = [mark(first), mark(second)];
+    expect(digestOf(former)).toBe("935729029c13b273d3782f945b0cbb46ec137606d20afe51c01bf33b96688b44");
+    expect(decode(encodeBatch(former))).toEqual(former);
   });
 
   it("has one encoding: changed bytes are refused, or are the encoding of a batch with another digest", () => {

@@ -37,3 +37,11 @@ test.each([
 ])("a repair with %s fails", (_, changes) =>
   expect(verdictOn(changes)).toMatchObject({ kind: "fail", check: "repair" }),
 );
+
+test("only a repair that an earlier release took may have other index pages, and no other writes", () => {
+  const page = { object: "$index/note.newest/0", before: null, after: "[]" };
+  const kindOf = (isFormer: boolean, ...writes: object[]) => verdictOn({ isFormer, writes })?.kind;
+  expect([kindOf(true, own, index, page), kindOf(false, own, index, page)]).toEqual(["pass", "fail"]);
+  expect(kindOf(true, { ...own, after: "3" }, index)).toBe("fail");
+  expect(kindOf(true, own, index, { ...page, object: "$unique/note.text/0" })).toBe("fail");
+});

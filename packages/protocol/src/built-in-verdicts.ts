@@ -9,6 +9,8 @@ import {
 } from "./application-port.ts";
 import type { Applications } from "./applications.ts";
 
+const PAGE = /^\$(index|count)\//;
+
 /** Undefined for an operation that the bundle's acceptance test has to judge. */
 export function judgeBuiltIn(applications: Applications, record: AcceptanceTestEffect): Verdict | undefined {
   if (record.operation === GENESIS_OPERATION) return judgeGenesis(applications.of(record.applicationVersion), record);
@@ -57,8 +59,13 @@ function judgeRepair(application: ApplicationPort | undefined, record: Acceptanc
   if (derived.kind === "failed") return wrong(derived.detail);
   const unreadPage = derived.reads.find((object) => !read.has(object));
   if (unreadPage !== undefined) return wrong(`${unreadPage} was not read`);
-  const expected = new Map([...writes, ...derived.writes].map(({ object, value }) => [object, value]));
-  const altered = record.writes.find(({ object, after }) => expected.get(object) !== after);
+  // Earlier releases wrote other pages, also for the indexes that are local now.
+  const isCompared = ({ object }: { readonly object: string }): boolean => !(record.isFormer && PAGE.test(object));
+  const written = record.writes.filter(isCompared);
+  const expected = new Map(
+    [...writes, ...derived.writes].filter(isCompared).map(({ object, value }) => [object, value]),
+  );
+  const altered = written.find(({ object, after }) => expected.get(object) !== after);
   if (altered) return wrong(`${altered.object} is not written as authorised`);
-  return record.writes.length === expected.size ? { kind: "pass" } : wrong("an authorised write is missing");
+  return written.length === expected.size ? { kind: "pass" } : wrong("an authorised write is missing");
 }

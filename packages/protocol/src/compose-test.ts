@@ -3,6 +3,7 @@ import {
   type ChangeRecord,
   type GivenState,
   type GivenStateMessage,
+  isLegacy,
   type LoggedAccess,
   RESULTS_OBJECT,
   type RequestId,
@@ -20,6 +21,8 @@ export interface VersionSource {
 /** What a worker or a test thread gets under this ticket besides stored objects. */
 export const pinnedResults = ({ pin }: TicketBody): TestedRead[] =>
   pin ? [{ object: RESULTS_OBJECT, bytes: pin.results }] : [];
+
+export const isFormer = (record: ChangeRecord): boolean => record.ticket.body.isFormer === true || isLegacy(record);
 
 /** Undefined if the source lacks a version that the record names. */
 export function composeTest(
@@ -49,7 +52,7 @@ export function composeTest(
     ...record.writes.map(({ object }) => ({ object, mode: "write", granted: true }) as const),
   ];
   const named = { executionServer, requestId, attempt, applicationVersion, operation, input, principal, now, seed };
-  return { kind: "test", test, ...named, reads, writes, accesses, reply };
+  return { kind: "test", test, ...named, reads, writes, accesses, reply, isFormer: isFormer(record) };
 }
 
 /** Such runs go one at a time, and the regulator resends a state with its run. */

@@ -33,6 +33,8 @@ export interface Terms {
   readonly testers: readonly ServerName[];
   /** Faults tolerated among the members (t of 2t+1). */
   readonly faultsTolerated: number;
+  /** A regulator of data format 20 or earlier issued the tickets. None does any more, and the HMACs cover this field. */
+  readonly isFormer?: true;
 }
 
 /** What the regulator allows one execution server to do for one attempt of one request (docs/internals/protocol.md §3). */
@@ -217,6 +219,7 @@ export const haveSameTerms = (one: Terms, other: Terms): boolean =>
   one.regulatorEpoch === other.regulatorEpoch &&
   one.home === other.home &&
   one.profile === other.profile &&
+  one.isFormer === other.isFormer &&
   one.faultsTolerated === other.faultsTolerated &&
   areEqual(one.testers, other.testers, Object.is) &&
   areEqual(one.clusters, other.clusters, isSameCluster);

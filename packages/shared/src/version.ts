@@ -1,13 +1,13 @@
 export const PRODUCT_VERSION = "0.4.0";
 
 /** The format of everything in a data folder (docs/operate/upgrades.md#data-formats). */
-export const DATA_FORMAT = 20;
+export const DATA_FORMAT = 21;
 
 /**
  * Processes talk only to those of the same revision. Raise it when a message changes, or when a migration must not run
  * beside the previous release (docs/operate/upgrades.md#across-protocol-revisions).
  */
-export const PROTOCOL_REVISION = 6;
+export const PROTOCOL_REVISION = 7;
 
 /** Why a server, a node or a manager is refused, and what to do about it. */
 export const otherRevisionText = (who: string): string =>

@@ -25,7 +25,7 @@ import { type Batch, type Decision, isDryRunId, type PolicyReport, type Secret, 
 import { type LoadedApplication, sha256 } from "../applications/load-application.ts";
 import { parsedRecordOf } from "../applications/parsing/parsed-objects.ts";
 import type { ServedApplications } from "../server-base/served-applications.ts";
-import { type AcceptanceWorker, createAcceptanceWorker } from "../workers/index.ts";
+import { type AcceptanceWorker, createWorkerWithFormerTests } from "../workers/index.ts";
 import { type ConfidentialStorage, ConfidentialTexts } from "./confidential-texts.ts";
 import { PolicyReports } from "./policy-reports.ts";
 
@@ -68,7 +68,7 @@ export function createAcceptanceTesting(
     const known = workers.get(version);
     const application = applications.of(version);
     if (known || !application) return known;
-    const worker = createAcceptanceWorker({
+    const worker = createWorkerWithFormerTests({
       application,
       onVerdict: (test, verdict) => onTested({ kind: "tested", test, verdict }),
       onReported: (stored, violation) => reports.addViolation(stored, violation),

@@ -7,14 +7,16 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { ContractJson } from "@redoubt/application/internal";
 import { z } from "zod";
+import { tryOr } from "../adapters/try-or.ts";
 
 /** What servers read of a bundle. */
 export const SERVED_FILES = ["contract.json", "execution.mjs", "acceptance.mjs"] as const;
 /** The files of a bundle besides the manifest. */
 export const BUNDLE_FILES = [...SERVED_FILES, "sources.json"] as const;
 export type BundleFile = (typeof BUNDLE_FILES)[number];
-/** A bundle of format 1 has these instead of its sources. They never run, and only their digests are needed, for its hash. */
-export const STORED_WORKERS = ["execution-worker.mjs", "execution-watch.cjs", "acceptance-worker.mjs"] as const;
+const STORED_TEST_PROGRAM = "acceptance-worker.mjs";
+/** A bundle of format 1 has these instead of its sources. Serving it needs only their digests, for its hash. */
+export const STORED_WORKERS = ["execution-worker.mjs", "execution-watch.cjs", STORED_TEST_PROGRAM] as const;
 /**
  * What a bundle of format 1 is served by, and its checksum. The hash cannot cover them, so they are never copied: each host
  * derives its own from the verified files (migration/migrate-bundle.ts).
@@ -73,6 +75,15 @@ export function verifyBundle(directory: string): ApplicationManifest {
   const hash = bundleHash(digests);
   if (hash !== manifest.hash || hash !== basename(directory)) throw new Error(`${directory} is not the bundle ${hash}`);
   return manifest;
+}
+
+/** The path of the test program in a bundle of format 1. Undefined unless it is there and intact. */
+export function storedTestProgram(directory: string): string | undefined {
+  const path = join(directory, STORED_TEST_PROGRAM);
+  return tryOr(() => {
+    const digests: Digests = verifyBundle(directory).files;
+    return sha256(readFileSync(path)) === digests[STORED_TEST_PROGRAM] ? path : undefined;
+  }, undefined);
 }
 
 /** Raise it when the conversion changes, so that each host converts again and all serve the same contract. */

@@ -5,13 +5,14 @@
  */
 import { realpathSync } from "node:fs";
 import { Worker } from "node:worker_threads";
-import type {
-  AcceptanceOutcome,
-  CheckFailure,
-  ReadOutcome,
-  StoredRead,
-  StoredRecord,
-  Violation,
+import {
+  type AcceptanceOutcome,
+  type CheckFailure,
+  type ReadOutcome,
+  recordOfStored,
+  type StoredRead,
+  type StoredRecord,
+  type Violation,
 } from "@redoubt/application/internal";
 import type { AcceptanceTestEffect, DerivedOutcome } from "@redoubt/protocol";
 import { READ_ENDED_THREAD, type Verdict } from "@redoubt/shared";
@@ -34,11 +35,13 @@ export interface AcceptanceWorkerOptions {
   readonly memoryMegabytes?: number;
   /** Tests handed over at once; default 64. No verdict is reported before the last of them. */
   readonly batchMax?: number;
+  /** The test program that an earlier release put into the bundle, to run instead of the installation's. */
+  readonly storedProgram?: string;
 }
 
 export type FindLeak = (determined?: readonly string[]) => CheckFailure | undefined;
 
-type Tested = StoredRecord & Pick<AcceptanceTestEffect, "isPatient">;
+export type Tested = StoredRecord & Pick<AcceptanceTestEffect, "isPatient" | "isFormer">;
 
 export interface AcceptanceWorker {
   /**
@@ -68,6 +71,9 @@ const BATCH_MAX = 64;
 /** How many times progress is checked within one time limit. */
 const POLLS_PER_LIMIT = 4;
 
+/** The first message of a stored program. */
+type StoredReady = "ready" | (AcceptanceReady & { readonly keepsVersions?: true });
+
 interface Test {
   readonly id: string;
   readonly stored: Tested;
@@ -87,8 +93,8 @@ class AcceptanceThread implements AcceptanceWorker {
   readonly #progress = new Int32Array(new SharedArrayBuffer(4));
   #thread: Worker | undefined;
   #ready = false;
-  /** What the thread holds. */
-  #sent = new SentVersions();
+  /** What the thread holds. Undefined for a stored program that takes parsed records. */
+  #sent: SentVersions | undefined;
   /** Its folder in /proc. */
   #threadFolder: string | undefined;
   #waiting: Test[] = [];
@@ -142,7 +148,7 @@ class AcceptanceThread implements AcceptanceWorker {
     const { directory, contract } = this.#options.application;
     const progress = this.#progress.buffer as SharedArrayBuffer;
     const workerData: AcceptanceWorkerData = { directory: realpathSync(directory), contract, progress };
-    const thread = new Worker(`${WORKERS_FOLDER}/${ACCEPTANCE_WORKER}`, {
+    const thread = new Worker(this.#options.storedProgram ?? `${WORKERS_FOLDER}/${ACCEPTANCE_WORKER}`, {
       workerData,
       env: {},
       execArgv: [],
@@ -159,13 +165,14 @@ class AcceptanceThread implements AcceptanceWorker {
       () => this.#died(thread, "the acceptance test's thread did not start in time"),
       START_LIMIT_MS,
     );
-    thread.on("message", (message: AcceptanceReady | readonly AcceptanceOutcome[]) => {
+    thread.on("message", (message: AcceptanceReady | StoredReady | readonly AcceptanceOutcome[]) => {
       if (this.#thread !== thread) return;
       clearTimeout(this.#watch);
-      if ("thread" in message) {
+      if (message === "ready" || "thread" in message) {
+        const ready: Partial<Exclude<StoredReady, "ready">> = message === "ready" ? {} : message;
         this.#ready = true;
-        this.#threadFolder = message.thread;
-        this.#sent = new SentVersions();
+        this.#threadFolder = ready.thread;
+        this.#sent = !this.#options.storedProgram || ready.keepsVersions ? new SentVersions() : undefined;
       } else this.#report(message);
       this.#handOver();
     });
@@ -180,8 +187,12 @@ class AcceptanceThread implements AcceptanceWorker {
     this.#testing = this.#waiting.slice(0, this.#options.batchMax ?? BATCH_MAX);
     this.#waiting = this.#waiting.slice(this.#testing.length);
     Atomics.store(this.#progress, 0, 0);
-    this.#thread?.postMessage(this.#postedTests(this.#sent));
+    this.#thread?.postMessage(this.#sent ? this.#postedTests(this.#sent) : this.#parsedRecords());
     this.#watchProgress(0, 0);
+  }
+
+  #parsedRecords(): unknown[] {
+    return this.#testing.map(({ stored }) => recordOfStored(this.#options.application.contract, stored));
   }
 
   #postedTests(sent: SentVersions): PostedTests {

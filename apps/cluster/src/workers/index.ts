@@ -6,4 +6,5 @@ export * from "./acceptance-worker.ts";
 export { OutputBudget } from "./console-output.ts";
 export * from "./execution-frames.ts";
 export * from "./execution-pool.ts";
+export { createWorkerWithFormerTests } from "./former-tests.ts";
 export * from "./sandbox.ts";

@@ -73,6 +73,7 @@ export const keyOf = (member: string): string =>
   Buffer.from(member.padEnd(32, "."), "utf8").toString("hex").slice(0, 64);
 
 export interface TicketOptions {
+  readonly isFormer?: true;
   readonly operation?: string;
   readonly epoch?: number;
   readonly attempt?: number;
@@ -100,6 +101,7 @@ export function order(input: object, options: TicketOptions = {}): Order {
   const body: TicketBody = {
     requestId: computeRequestId(nodeHasher, "client", options.key ?? text, operation, inputDigest),
     attempt: options.attempt ?? 1,
+    ...(options.isFormer && { isFormer: true }),
     operation,
     applicationVersion: "toy",
     inputDigest,

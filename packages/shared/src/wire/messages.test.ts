@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ByteWriter } from "../encoding/bytes.ts";
 import type { ChangeRecord, Ticket } from "../change.ts";
+import { ByteWriter } from "../encoding/bytes.ts";
 import type { Digest, RequestId } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import type { AnyMessage } from "../messages/table.ts";
@@ -100,6 +100,7 @@ const messages: readonly AnyMessage[] = [
     ],
   },
   { kind: "change", batch: [pinned, record] },
+  { kind: "changes", batches: [[{ ...stored, ticket: { body: { ...ticket.body, isFormer: true }, entries: {} } }]] },
   { kind: "dispatch", orders: [{ ticket: pinned.ticket, input: "{}", disposable: true }] },
 ];
 
@@ -147,19 +148,20 @@ function expectTotal(frame: Uint8Array): void {
 
 /** The encoding of the messages above. Servers that speak the same protocol version must agree on it. */
 const released = [
-  "change b75ff13ab12b78e5",
-  "changes 3a9b26d5d5c13586",
-  "shadowResult 5c0bd769ec5bfbaa",
-  "fetch a5a1e5a30d589ea3",
+  "change cb4e52cb15db5d9b",
+  "changes 3ed8165a60eb3bf1",
+  "shadowResult 84e133c6fbd2e3db",
+  "fetch 2d4be792af0d9902",
   "evidence b913a93f90feb02f",
   "executionFailed 1d2ced32425b987f",
   "executionFailed 0df50d458a4386e4",
   "executionFailed 592fdc2a3059d803",
-  "dispatch 7e9cc10d5cafd497",
+  "dispatch 8bcca239a5fe45d1",
   "answer 3dea04dfbfd513dd",
   "report f1440780f819f290",
-  "change 1715ea76d9484b32",
-  "dispatch 6e34ef855c6e48e3",
+  "change 635fa363528fb76d",
+  "changes c971f7d9e063b6ee",
+  "dispatch 430bdd0b64ebb03b",
 ];
 
 it("a frame has the bytes that this protocol version gives it", () => {

@@ -18,6 +18,9 @@ import {
   writeReference,
 } from "./fields.ts";
 
+/** The bits of one byte. Regulators up to data format 20 knew only the first. */
+const [BASIC, CURRENT] = [1, 2];
+
 export function writeTerms(writer: ByteWriter, terms: Terms): ByteWriter {
   writer
     .text(terms.applicationVersion)
@@ -27,22 +30,33 @@ export function writeTerms(writer: ByteWriter, terms: Terms): ByteWriter {
   writeClusters(writer, terms.clusters);
   writer
     .u32(terms.home)
-    .u8(terms.profile === "basic" ? 1 : 0)
+    .u8((terms.profile === "basic" ? BASIC : 0) | (terms.isFormer ? 0 : CURRENT))
     .list(terms.testers, (tester) => writer.text(tester));
   return writer.integer(terms.faultsTolerated);
 }
 
-export const readTerms = (reader: ByteReader): Terms => ({
-  applicationVersion: readName(reader),
-  readOnly: readFlag(reader),
-  executionServer: readName(reader),
-  regulatorEpoch: reader.integer(),
-  clusters: readClusters(reader),
-  home: readCluster(reader),
-  profile: readFlag(reader) ? "basic" : "optimized",
-  testers: readNames(reader),
-  faultsTolerated: reader.integer(),
-});
+export function readTerms(reader: ByteReader): Terms {
+  const applicationVersion = readName(reader);
+  const readOnly = readFlag(reader);
+  const executionServer = readName(reader);
+  const regulatorEpoch = reader.integer();
+  const clusters = readClusters(reader);
+  const home = readCluster(reader);
+  const bits = reader.u8();
+  if (bits > (BASIC | CURRENT)) throw new RangeError(`profile ${bits}, at most ${BASIC | CURRENT} expected`);
+  const terms: Terms = {
+    applicationVersion,
+    readOnly,
+    executionServer,
+    regulatorEpoch,
+    clusters,
+    home,
+    profile: bits & BASIC ? "basic" : "optimized",
+    testers: readNames(reader),
+    faultsTolerated: reader.integer(),
+  };
+  return bits & CURRENT ? terms : { ...terms, isFormer: true };
+}
 
 /** Precedes a pin. No length begins with this byte, so a ticket without a pin needs no flag. */
 const PIN_TAG = 0xff;
@@ -88,6 +102,7 @@ export function readRequest(reader: ByteReader, terms: Terms): TicketBody {
     faultsTolerated: terms.faultsTolerated,
     expiresAt: reader.integer(),
   };
+  if (terms.isFormer) Object.assign(body, { isFormer: true });
   return pin ? Object.assign(body, { pin }) : body;
 }
 

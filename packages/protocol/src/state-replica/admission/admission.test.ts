@@ -178,6 +178,11 @@ describe("a member refuses", () => {
       "ticket",
       (record) => ({ ...record, ticket: { ...record.ticket, body: { ...record.ticket.body, attempt: 9 } } }),
     ],
+    [
+      "a ticket that claims to be of an earlier release",
+      "ticket",
+      (record) => ({ ...record, ticket: { ...record.ticket, body: { ...record.ticket.body, isFormer: true } } }),
+    ],
     ["another input than the ticket's", "malformed", (record) => ({ ...record, input: '{"to":2,"amount":1}' })],
     [
       "a read outside the access templates",

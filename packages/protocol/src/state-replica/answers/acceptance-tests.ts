@@ -5,7 +5,7 @@
 import { type ChangeRecord, membersOf, type Verdict } from "@redoubt/shared";
 import type { AcceptanceTestEffect, TestedWrite } from "../../application-port.ts";
 import { judgeBuiltIn } from "../../built-in-verdicts.ts";
-import { pinnedResults } from "../../compose-test.ts";
+import { isFormer, pinnedResults } from "../../compose-test.ts";
 import { put } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import type { Needs } from "../storage/object-store.ts";
@@ -68,6 +68,7 @@ export function composeTest(
     writes,
     accesses,
     reply,
+    isFormer: isFormer(record),
   };
 }
 

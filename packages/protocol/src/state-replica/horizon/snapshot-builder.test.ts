@@ -27,7 +27,8 @@ class History {
     const amount = this.records.length;
     const entries = ranges.map(
       ([from, length]): ToyEntry => [
-        order({ to: 1, from, amount }, { operation: "deposit" }),
+        // The pinned digest below is of batches that released versions stored.
+        order({ to: 1, from, amount }, { operation: "deposit", isFormer: true }),
         Object.fromEntries(Array.from({ length }, (_, index) => [`account/${from + index}`, amount])),
       ],
     );
