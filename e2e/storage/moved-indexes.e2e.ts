@@ -2,11 +2,14 @@
  * Takes a folder of 0.4.0, whose indexes are objects, through everything that moves or rebuilds an index, and compares every
  * query result with that release's and with the rows that the clients have stored. E2E_RELEASE_FOLDER names a built checkout.
  */
+import { execFileSync } from "node:child_process";
+import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect } from "vitest";
+import { afterAll, expect, onTestFinished } from "vitest";
 import { ApplicationFolders, type Edit } from "../applications/application-folders.ts";
 import { INDEXED, INVENTORY, QUERIED_BY_WRITE, UPGRADED } from "../applications/inventory-versions.ts";
 import { callUntilAnswered, type Json } from "../harness/http.ts";
+import type { LocalCluster } from "../harness/local-cluster.ts";
 import { signalAll } from "../harness/processes.ts";
 import { builtRelease } from "../harness/release.ts";
 import { check, countFrom, scratch, useStoppedCluster } from "../harness/suite.ts";
@@ -37,6 +40,8 @@ const BY_CODE: Edit[] = [
 
 const cluster = useStoppedCluster("upgraded");
 const restored = useStoppedCluster("restored");
+const basic = useStoppedCluster("basic");
+const recorded = useStoppedCluster("recorded");
 const folders = new ApplicationFolders(INVENTORY);
 afterAll(() => folders.remove());
 
@@ -108,6 +113,71 @@ async function writesPages(): Promise<boolean> {
 const isRootDeleted = async (): Promise<boolean> =>
   (await cluster.redoubt("state", "value", "$index/item.coded/0", "--reason", "a test")).deleted;
 
+function freeze(old: LocalCluster, names: RegExp): number[] {
+  const pids = old.recorded().flatMap(({ name, pid }) => (names.test(name) ? pid : []));
+  signalAll(pids, "SIGSTOP");
+  return pids;
+}
+
+/**
+ * Cuts the power after these requests are answered, and before the masters have verified them. The regulator syncs its journal
+ * only every 50 ms, so the cut also takes its records of them.
+ */
+async function cutPowerAfter(old: LocalCluster, requests: () => Promise<unknown>): Promise<void> {
+  const nodes = join(old.data, "nodes");
+  const journals = readdirSync(nodes).map((node) => join(nodes, node, "traffic-regulator-1", "journal"));
+  const [journal, synced] = [journals.find(existsSync) as string, `${old.data}-synced`];
+  freeze(old, /^state-master-\d+$/);
+  const regulator = freeze(old, /^traffic-regulator/);
+  execFileSync("cp", ["-a", journal, synced]);
+  signalAll(regulator, "SIGCONT");
+  await requests();
+  await old.cutPower();
+  rmSync(journal, { recursive: true });
+  renameSync(synced, journal);
+}
+
+const putInto = ({ caller }: LocalCluster, id: number) =>
+  callUntilAnswered(caller, "put", { items: [itemOf(id, 3 * id)] }, { deadlineMs: LIMIT_MS });
+
+async function listedBy({ caller }: LocalCluster): Promise<string[]> {
+  const { json } = await callUntilAnswered(caller, "list", { shelf: "shelf-0" }, { deadlineMs: LIMIT_MS });
+  return json.items.map(({ id }: Json) => id).sort();
+}
+
+check("in the basic profile, writes that 0.4.0 answered before a power cut are kept", async () => {
+  onTestFinished(async () => void (await basic.stop()));
+  const old = basic.with({ checkout: await builtRelease("eaa15223") });
+  await old.start(["--profile", "basic", "--app", folders.make(1, INDEXED)]);
+  await putInto(old, 1);
+  await cutPowerAfter(old, async () => {
+    for (const id of [2, 3]) expect((await putInto(old, id)).status).toBe(200);
+  });
+  await basic.start();
+  expect(await listedBy(basic)).toEqual(["item-1", "item-2", "item-3"]);
+});
+
+check("a version that 0.4.0 had only recorded finds the row of a request that was waiting", async () => {
+  onTestFinished(async () => void (await recorded.stop()));
+  const old = recorded.with({ checkout: await builtRelease("eaa15223") });
+  // In 0.4.0 both versions write the index's pages, so a switch needs no build. Now only the first one does.
+  await old.start(["--app", folders.make(1, [...INDEXED, ...QUERIED_BY_WRITE])]);
+  const { current: first } = await old.api.applications.status.query();
+  await old.redoubt("app", "deploy", folders.make(2, INDEXED));
+  await putInto(old, 1);
+  freeze(old, /^execution-server/);
+  const waiting = putInto(old, 2);
+  await until("the request waits", LIMIT_MS, async () => (await old.api.requests.log.query({ log: "L3" })).entries[0]);
+  freeze(old, /^traffic-regulator/);
+  const rollback = old.api.applications.rollback.mutate({ reason: "a test" }).catch(() => undefined);
+  await until("it is recorded", LIMIT_MS, async () => (await old.api.applications.status.query()).current === first);
+  await old.cutPower();
+  await rollback;
+  await recorded.start();
+  expect((await waiting).status).toBe(200);
+  expect(await listedBy(recorded)).toEqual(["item-1", "item-2"]);
+});
+
 let before: Json[] = [];
 /** The tests of the second version would reject the earlier changes, whose shelves it renames. */
 let deployedAt = "";
@@ -125,12 +195,7 @@ const prepared = check("0.4.0 stores rows, and indexes them again after an upgra
   // The last change is answered but not verified, and has pages that the new release's tests do not expect.
   const [last] = onShelf("shelf-1");
   await request("remove", { id: last?.id });
-  signalAll(
-    [1, 2, 3].map((number) => old.pidOf(`state-master-${number}`)),
-    "SIGSTOP",
-  );
-  await request("put", { items: [last] });
-  await old.cutPower();
+  await cutPowerAfter(old, () => request("put", { items: [last] }));
 });
 
 const moved = check("the upgraded folder gives the same replies without a deployment", [prepared], async () => {

@@ -6,10 +6,11 @@ import {
   type Answer,
   type AnyMessage,
   type ClaimPrimaryMessage,
+  DATA_FORMAT,
   type Decision,
+  type Digest,
   encodeSummary,
   type NotPassed,
-  type Digest,
   type RegulatorConfigurationMessage,
   type RequestId,
   type ServerName,
@@ -88,6 +89,7 @@ export const configurationOf = (
 ): RegulatorConfigurationMessage => ({
   kind: "regulatorConfiguration",
   version: 1,
+  dataFormat: DATA_FORMAT,
   clients: ["alice", "bob", "carol", "dave"].map((id) => ({
     id,
     name: id,

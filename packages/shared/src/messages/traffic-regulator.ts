@@ -3,9 +3,8 @@ import type { NotPassed, Profile, Verdict, VersionReference } from "../change.ts
 import type { RequestOutcome } from "../decisions.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
 import type { Digest, Epoch, RequestId, ServerName, Slot } from "../ids.ts";
-import type { GivenState } from "./dry-run.ts";
 import type { CancelRequestMessage } from "./cancellation.ts";
-import type { DryRunResult } from "./dry-run.ts";
+import type { DryRunResult, GivenState } from "./dry-run.ts";
 import type { DefenceSwitches, SignatureQuestionMessage } from "./learning.ts";
 import type { LoadPolicy } from "./load.ts";
 import type { LogFilter } from "./log-filter.ts";
@@ -222,6 +221,8 @@ export type RegulatorConfigurationMessage = {
   readonly application?: ApplicationChoice;
   /** If absent, there is no canary period: senders are blamed for failures from the first request on. */
   readonly trial?: TrialRules;
+  /** Of the manager's release. The journalled configurations of data format 20 and earlier lack it. */
+  readonly dataFormat?: number;
 };
 /** The part of a configuration that the masters record for the next regulator. Version 0 if they have none. */
 export type PauseRecord = Pick<RegulatorConfigurationMessage, "version" | "pausedFor" | "application">;

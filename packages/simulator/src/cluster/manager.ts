@@ -4,14 +4,15 @@
  * and trusted as in the fault model; the real manager is tested on a real cluster.
  */
 import { faultsToleratedBy } from "@redoubt/protocol";
-import type {
-  AnyMessage,
-  ApplicationChoice,
-  DamageEvent,
-  Component,
-  RegulatorFact,
-  RequestId,
-  ServerName,
+import {
+  type AnyMessage,
+  type ApplicationChoice,
+  type Component,
+  DATA_FORMAT,
+  type DamageEvent,
+  type RegulatorFact,
+  type RequestId,
+  type ServerName,
 } from "@redoubt/shared";
 import type { SeededRandom } from "../random.ts";
 
@@ -277,6 +278,7 @@ export class SimulatedManager {
       ...(this.#plan.learns ? { switches: { isLearningPaused: false, isBlockingPaused: false } } : {}),
       ...(this.#pausedFor !== undefined && { pausedFor: this.#pausedFor }),
       ...this.#choice,
+      dataFormat: DATA_FORMAT,
     });
   }
 }

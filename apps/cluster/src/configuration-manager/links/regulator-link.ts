@@ -7,6 +7,7 @@ import { randomUUID } from "node:crypto";
 import { type EndedProcess, faultsToleratedBy } from "@redoubt/protocol";
 import {
   type ActiveRule,
+  DATA_FORMAT,
   type DefenceSwitches,
   type DryRunOutcome,
   type InputPage,
@@ -20,8 +21,8 @@ import {
   type ReviewDecision,
   type ReviewEffects,
   type RuleCounts,
-  type ServerName,
   SETTING_DEFAULTS,
+  type ServerName,
 } from "@redoubt/shared";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { neverBlocked } from "../../runtime/configuration/listener-settings.ts";
@@ -361,6 +362,7 @@ export class RegulatorLink {
       ...this.#application,
       ...this.#convictions,
       trial: { answers: TRIAL_ANSWERS, isDevelopment: development },
+      dataFormat: DATA_FORMAT,
     };
   }
 

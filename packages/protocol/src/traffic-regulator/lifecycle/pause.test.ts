@@ -109,4 +109,19 @@ describe("a switch to other indexes", () => {
     stage.admit("bob", { object: "b" });
     expect(stage.served).toEqual(served);
   });
+
+  test("that an earlier release's manager may have recorded makes the regulator wait for the manager", () => {
+    const first = { version: 2, application: { order: 1, current: OLD.version, trialRequests: 0 } };
+    const stage = open(first);
+    const { dataFormat: _, ...former } = configurationOf(first);
+    stage.message("configuration-manager-1", former);
+    stage.restart();
+    stage.input({ kind: "loaded", application: NEW });
+    stage.admit("bob", { object: "b" });
+    expect(stage.served).toEqual([]);
+    const second = { version: 3, application: { order: 2, current: "new", trialRequests: 0 } };
+    stage.configure(second);
+    stage.record(second);
+    expect(stage.served).toEqual(["new"]);
+  });
 });

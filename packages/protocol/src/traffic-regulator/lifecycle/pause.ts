@@ -2,7 +2,7 @@
  * The pause in which a repair is written or an index build ends (docs/internals/protocol.md §14). Other requests are admitted and
  * wait. The masters record a repair's pause before its first part, and a switch to other indexes before it takes effect.
  */
-import { INDEX_PRINCIPAL, type PauseStatus, REPAIR_PRINCIPAL } from "@redoubt/shared";
+import { DATA_FORMAT, INDEX_PRINCIPAL, type PauseStatus, REPAIR_PRINCIPAL } from "@redoubt/shared";
 import { applicationOf, takeOver } from "../attribution/index.ts";
 import { isPrimary } from "../context.ts";
 import { chainClusterOf, isUsable, sendClaim } from "../leases/index.ts";
@@ -31,10 +31,14 @@ function pausedFor(regulator: LifecycleContext) {
   return !proposed && recorded?.pausedFor === wanted.pausedFor ? REPAIR_PRINCIPAL : NOBODY;
 }
 
-/** Without a record, as after an upgrade, only the manager knows which indexes are in use. */
-function lacksVersion({ lifecycle, leases, applications, application }: LifecycleContext): boolean {
-  if (lifecycle.hasHeardManager) return false;
-  const version = leases.link.recorded?.application?.current;
+/**
+ * Without a record, only the manager knows which indexes are in use. An earlier release's record counts as none, because its
+ * manager may have chosen a version that had the same indexes then, and has others now.
+ */
+function lacksVersion({ lifecycle, leases, applications, application, wanted }: LifecycleContext): boolean {
+  const isMigrated = wanted?.dataFormat === DATA_FORMAT;
+  if (isMigrated && lifecycle.hasHeardManager) return false;
+  const version = isMigrated ? leases.link.recorded?.application?.current : undefined;
   return version ? !applications.of(version) : applications.deployed.some((each) => differInIndexes(each, application));
 }
 
