@@ -109,6 +109,7 @@ export function makePending(
     retryAt: undefined,
     retryDelayMs: 0,
     scheduledAt: undefined,
+    timer: undefined,
   };
 }
 

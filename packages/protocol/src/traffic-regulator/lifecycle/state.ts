@@ -8,7 +8,7 @@ import type { BaseContext } from "../context.ts";
 import { Scheduler } from "../fairness/index.ts";
 import type { LearningState } from "../learning/index.ts";
 import type { LeasesState } from "../leases/index.ts";
-import type { PendingRequest, RequestLogs } from "../logs/index.ts";
+import type { PendingRequest, RequestLogs, RequestTimer } from "../logs/index.ts";
 import { DispatchQueues } from "./dispatch-queues.ts";
 import { GenesisProgress } from "./genesis.ts";
 import type { KeyQuota } from "./key-quota.ts";
@@ -32,7 +32,7 @@ export interface LifecycleState {
   readonly shortcut: Shortcut;
   readonly dispatches: DispatchQueues;
   readonly reads: DerivedReads;
-  readonly deadlines: Deadlines<PendingRequest>;
+  readonly deadlines: Deadlines<RequestTimer>;
   /** Recent time from a dispatch to its reply. */
   readonly adaptiveTimeout: AdaptiveTimeout;
   /** Requests in state `waiting`, oldest first. */

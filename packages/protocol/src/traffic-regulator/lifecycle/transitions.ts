@@ -227,6 +227,7 @@ export function transition(regulator: LifecycleContext, request: PendingRequest,
   if ((event === "released" || event === "replied") && request.current?.disposable)
     regulator.attribution.suspects.passed(request.record.clientId);
   request.state = next;
+  if (next === "ended" && request.timer) request.timer.request = undefined;
   note(regulator, request, { kind: "entered", state: next, because: event });
   request.retryAt = undefined;
   request.retryDelayMs = 0;

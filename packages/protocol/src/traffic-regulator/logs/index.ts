@@ -22,6 +22,7 @@ export type {
   PendingRequest,
   RequestEvent,
   RequestState,
+  RequestTimer,
   Vote,
 } from "./request.ts";
 export { earlierIdOf, keyedIdOf, plainIdOf, requestIdOf } from "./request-ids.ts";

@@ -304,4 +304,10 @@ export interface PendingRequest {
   retryDelayMs: number;
   /** The due time of its pending timer entry. */
   scheduledAt: number | undefined;
+  timer: RequestTimer | undefined;
+}
+
+/** Stands for a request in the timer queue. It is emptied when the request ends, which may be seconds before it is due. */
+export interface RequestTimer {
+  request: PendingRequest | undefined;
 }

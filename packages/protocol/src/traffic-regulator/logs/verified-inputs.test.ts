@@ -1,3 +1,4 @@
+import type { Digest, RequestId } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import type { AdmittedRecord } from "../types.ts";
 import { VerifiedInputs } from "./verified-inputs.ts";
@@ -26,4 +27,23 @@ test("a long input is read, saved and erased like a short one", () => {
   inputs.erase(({ inputText }) => inputText === "{}");
   for (const kept of [[...inputs.from(0)], inputs.export()])
     expect(kept.map(({ inputText }) => inputText)).toEqual(texts.slice(1));
+});
+
+test("packed inputs come back whole from every position, and the heap keeps none of their objects", () => {
+  const inputs = new VerifiedInputs();
+  const given = Array.from({ length: 300 }, (_, at) => ({
+    requestId: `${at}`.padStart(64, "a") as RequestId,
+    clientId: `user:Zoë "${at}"`,
+    address: "192.0.2.1",
+    operation: "transfer",
+    inputText: JSON.stringify("€".repeat(at % 100 === 70 ? 40_000 : at)),
+    inputDigest: `${at}`.padStart(64, "b") as Digest,
+    at: 1_800_000_000_000.5 + at,
+  }));
+  inputs.restore(given);
+  for (const position of [0, 1, 63, 64, 70, 71, 299, 300])
+    expect([...inputs.from(position)]).toEqual(given.slice(position));
+  expect([...inputs.from(0)].filter((input) => given.includes(input)).length).toBeLessThan(64);
+  inputs.erase(({ operation, at }) => operation === "transfer" && at < 1_800_000_000_100);
+  expect([inputs.first, inputs.end, inputs.export()]).toEqual([100, 300, given.slice(100)]);
 });

@@ -67,7 +67,8 @@ const REST_AFTER_MS = 10_000;
 const RESTING_MS = 1_000;
 
 export function runDueTimers(regulator: LifecycleContext): void {
-  for (const request of regulator.lifecycle.deadlines.take(regulator.step.now)) {
+  for (const { request } of regulator.lifecycle.deadlines.take(regulator.step.now)) {
+    if (!request) continue;
     const { scheduledAt } = request;
     if (request.state === "ended" || scheduledAt === undefined || scheduledAt > regulator.step.now) continue;
     request.scheduledAt = undefined;

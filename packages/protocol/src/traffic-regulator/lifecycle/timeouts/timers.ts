@@ -13,7 +13,8 @@ export function schedule(regulator: LifecycleContext, request: PendingRequest): 
   if (due === Number.POSITIVE_INFINITY) return;
   if (request.scheduledAt !== undefined && request.scheduledAt <= due) return;
   request.scheduledAt = due;
-  regulator.lifecycle.deadlines.add(due, request);
+  request.timer ??= { request };
+  regulator.lifecycle.deadlines.add(due, request.timer);
 }
 
 /** Retries after `delayMs`, scaled by the adaptive timeout while the cluster is slow. */
