@@ -2,7 +2,7 @@
  * Names that travel between components. Digests and ids are lower-case hexadecimal text of 64 digits: text makes cheap
  * map keys in the cores; the wire codec packs it to 32 bytes.
  */
-import { isDigestText } from "./encoding/hexadecimal.ts";
+import { isDigestText, ZERO_DIGITS } from "./encoding/hexadecimal.ts";
 
 declare const brand: unique symbol;
 export type Brand<Base, Name extends string> = Base & {
@@ -25,7 +25,7 @@ export type Slot = number;
 export const OBJECT_CLUSTERS = 1024;
 
 /** The digest of "nothing": C1 of an object that does not exist, head of an empty chain. */
-export const ZERO_DIGEST = "0".repeat(64) as Digest;
+export const ZERO_DIGEST = ZERO_DIGITS as Digest;
 
 export const isDigest = (text: unknown): text is Digest => typeof text === "string" && isDigestText(text);
 export const isRequestId = (text: unknown): text is RequestId => typeof text === "string" && isDigestText(text);

@@ -7,7 +7,7 @@ import { bytesOfRow, MemoryRows, type RowStore, StoreDamagedError } from "../sto
 import { StateChecksum } from "../store/state-checksum.ts";
 import { type Outline, outlineOf } from "./core-checkpoint.ts";
 import { PART_BYTES_MAX } from "./metadata/checkpoint-blocks.ts";
-import { c2OfRow } from "./metadata/head-table.ts";
+import { C2_AT } from "./metadata/head-table.ts";
 import { memorySpace, TABLES } from "./metadata/table-space.ts";
 import { readVarint, writeVarint } from "./metadata/varint.ts";
 import type { MasterStorage } from "./types.ts";
@@ -36,7 +36,7 @@ export class RowExport {
   *add(entries: Iterable<readonly [string, Uint8Array]>): Generator<Uint8Array> {
     for (const entry of entries) {
       const [key, row] = entry;
-      if (key[this.#outline.prefix.length] === TABLES.heads) this.#checksum.replace(undefined, c2OfRow(row));
+      if (key[this.#outline.prefix.length] === TABLES.heads) this.#checksum.toggleBytes(row, C2_AT);
       this.#entries.push(entry);
       this.#bytes += key.length + row.length;
       if (this.#bytes >= this.#partBytes) yield this.#part();

@@ -9,6 +9,9 @@ for (const [digit, code] of CODE_OF.entries()) DIGIT_OF[code] = digit;
 /** Scratch buffer, reused for every digest read. */
 const DIGEST_CODES: number[] = Array.from({ length: 2 * DIGEST_BYTES }, () => 0);
 
+/** Every new object names it as its parent, so all share one string. */
+export const ZERO_DIGITS: string = "0".repeat(2 * DIGEST_BYTES);
+
 const digitAt = (text: string, index: number): number => DIGIT_OF[text.charCodeAt(index)] as number;
 
 export function isDigestText(text: string): boolean {
@@ -33,6 +36,9 @@ export function putDigest(bytes: Uint8Array, at: number, digest: string): boolea
 
 /** The 32 bytes from `at` on as 64 hexadecimal digits. */
 export function digestAt(bytes: Uint8Array, at: number): string {
+  let zeros = 0;
+  while (zeros < DIGEST_BYTES && bytes[at + zeros] === 0) zeros++;
+  if (zeros === DIGEST_BYTES) return ZERO_DIGITS;
   for (let index = 0; index < DIGEST_BYTES; index++) {
     const byte = bytes[at + index] as number;
     DIGEST_CODES[index * 2] = CODE_OF[byte >>> 4] as number;

@@ -78,6 +78,8 @@ const RANKS: Readonly<Record<string, number>> = { object: 0, boolean: 1, number:
 
 /** Null, then booleans, numbers and strings; strings by UTF-16 code unit. */
 export function compareScalars(left: Scalar, right: Scalar): number {
+  // Comparisons that see one type each are compiled without calls.
+  if (typeof left === "number" && typeof right === "number") return left === right ? 0 : left < right ? -1 : 1;
   if (left === right) return 0;
   if (left === null || right === null || typeof left !== typeof right)
     return (RANKS[typeof left] ?? 0) - (RANKS[typeof right] ?? 0);

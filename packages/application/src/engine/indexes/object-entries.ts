@@ -30,8 +30,10 @@ export function entriesOf(index: IndexContract, key: string, value: unknown): En
     if (!range || directionOf(range) < (index.exclusion.inclusive ? 0 : 1)) return [];
     return groups.filter((group) => !group.includes(null)).map((group) => [...group, ...range, key]);
   }
-  const order = index.order.map((field) => orderValue(fieldValue(value, orderPath(field))));
-  return groups.map((group) => [...group, ...order, key]);
+  const rest = index.order.map((field) => orderValue(fieldValue(value, orderPath(field))));
+  rest.push(key);
+  // Unlike a spread, this leaves no spare capacity in an entry that a cached page keeps.
+  return groups.map((group) => group.concat(rest));
 }
 
 /** Times are given in UTC, so that their text sorts as they do. Undefined for an object that `where` exempts. */

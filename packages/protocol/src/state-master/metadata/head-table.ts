@@ -3,11 +3,10 @@
  * next version; the rest is in Postgres.
  */
 import { assert, ByteReader, ByteWriter, DIGEST_BYTES, type Digest } from "@redoubt/shared";
+import { NameFilter } from "../../store/name-filter.ts";
 import { type LazyRow, MemoryRows, type RowStore, uncheckedRow } from "../../store/row-store.ts";
 import { StateChecksum } from "../../store/state-checksum.ts";
 import type { ObjectHead } from "../types.ts";
-import { NameFilter } from "../../store/name-filter.ts";
-import { readDigest } from "./packed-digests.ts";
 import { TABLES, type TableSpace } from "./table-space.ts";
 import { readVarint, writeVarint } from "./varint.ts";
 
@@ -38,7 +37,8 @@ class HeadRow implements LazyRow {
   }
 }
 
-export const c2OfRow = (row: Uint8Array): Digest => readDigest(row, 0);
+/** The offset of the C2 in a head's row. */
+export const C2_AT = 0;
 
 function decode(row: Uint8Array): ObjectHead {
   const reader = new ByteReader(row);
