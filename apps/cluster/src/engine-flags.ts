@@ -20,6 +20,8 @@ const KEEPING = ["--no-memory-reducer", "--no-flush-bytecode", `--heap-growing-p
  * the request has finished.
  */
 const REQUEST_PATH_FLAGS = [...KEEPING, "--no-allocation-site-pretenuring"];
+/** Little of what a master or a worker allocates outlives a step, so a larger young generation would save it no copying. */
+const SMALL_YOUNG = "--max-semi-space-size=4";
 const BACKGROUND_FLAGS = ["--max-semi-space-size=1", "--heap-growing-percent=30"];
 /** With less room, collections take a third of an export. The heap grows only under load, and `tidy.ts` shrinks it. */
 const MANAGER_FLAGS = ["--max-semi-space-size=8", "--heap-growing-percent=100"];
@@ -31,7 +33,7 @@ const FLAGS: Readonly<Record<Program, readonly string[]>> = {
   "execution-server": REQUEST_PATH_FLAGS,
   "acceptance-test-server": REQUEST_PATH_FLAGS,
   "state-replica": REQUEST_PATH_FLAGS,
-  "state-master": [...REQUEST_PATH_FLAGS, ...WITH_DATABASE],
+  "state-master": [...REQUEST_PATH_FLAGS, SMALL_YOUNG, ...WITH_DATABASE],
   "configuration-manager": [...MANAGER_FLAGS, ...WITH_DATABASE],
   "node-agent": [...BACKGROUND_FLAGS, "--no-opt"],
   console: [...BACKGROUND_FLAGS, ...WITH_DATABASE],
@@ -42,18 +44,19 @@ const isTried = (): boolean => Number.parseInt(process.versions.node, 10) <= NEW
 /** With this young generation, a worker starts without a collection. `watch/heap-flag.ts` clears these flags. */
 export const workerHeapFlags = (megabytes: number): readonly string[] => [
   `--max-old-space-size=${megabytes}`,
-  ...(isTried() ? ["--min-semi-space-size=4"] : []),
+  ...(isTried() ? ["--min-semi-space-size=4", SMALL_YOUNG] : []),
 ];
 
 /** Flags for `node`, before the script. A code cache is valid only with the flags that it was created with. */
 export const engineFlags = (program: Program): readonly string[] => (isTried() ? [...OF_ALL, ...FLAGS[program]] : []);
 
 /**
- * Makes glibc always return large freed buffers to the system, instead of raising its threshold after the first. With an arena for
- * each thread, every thread that has written to a store would keep the memory of a whole write buffer.
+ * Makes glibc always return large freed buffers to the system, instead of raising its threshold after the first. The threshold is
+ * just above the 64 KiB that each read of a socket allocates. With an arena for each thread, every thread that has written to a
+ * store would keep the memory of a whole write buffer.
  */
 export const ALLOCATOR_ENVIRONMENT = {
-  MALLOC_MMAP_THRESHOLD_: "262144",
+  MALLOC_MMAP_THRESHOLD_: "81920",
   MALLOC_TRIM_THRESHOLD_: "1048576",
   MALLOC_ARENA_MAX: "1",
 } as const;

@@ -11,6 +11,18 @@ test("a version is sent once, and again after it was replaced", () => {
   expect(["1", "1", "2", "1"].map(added)).toEqual([["thing/a", "1"], [], ["thing/a", "2"], ["thing/a", "1"]]);
 });
 
+test("versions that are used once do not displace those that the thread has", () => {
+  const sent = new SentVersions(13_000);
+  const use = (objects: readonly string[]): readonly string[] => {
+    for (const object of objects) sent.handleOf(object, "1");
+    return sent.takeUpdate().added;
+  };
+  const names = (type: string, length: number) => Array.from({ length }, (_, number) => `${type}/${number}`);
+  use(names("hot", 50));
+  use(names("scanned", 1_000));
+  expect(use(names("hot", 50))).toEqual([]);
+});
+
 test("the thread resolves every handle to its version, and keeps no more than the limit", () => {
   const version = fc.record({
     object: fc.constantFrom("a", "b", "c", "d", "e"),

@@ -6,7 +6,7 @@
 import { RecentlyUsed } from "@redoubt/shared";
 
 /** Characters of stored versions that a test thread keeps between tests. @limit Execution */
-const KEPT_CHARACTERS_MAX = 4 * 1024 * 1024;
+const KEPT_CHARACTERS_MAX = 2 * 1024 * 1024;
 const ENTRY_CHARACTERS = 128;
 
 /** The number of a version that the thread has, or the name of an object that does not exist. */
@@ -44,7 +44,9 @@ export class SentVersions {
     if (bytes === null) return object;
     const known = this.#sent.get(object);
     if (known?.bytes === bytes) return known.number;
-    this.#sent.set(object, { number: this.#next, bytes }, ENTRY_CHARACTERS + object.length + bytes.length);
+    if (this.#sent.admits(object))
+      this.#sent.set(object, { number: this.#next, bytes }, ENTRY_CHARACTERS + object.length + bytes.length);
+    else this.#dropped.push(this.#next);
     this.#added.push(object, bytes);
     return this.#next++;
   }

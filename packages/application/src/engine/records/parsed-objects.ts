@@ -15,7 +15,7 @@ export interface ParsedObject {
 export type ParseObject = (object: string, bytes: string) => ParsedObject;
 
 /** Estimated heap of the parsed objects that one process or test thread keeps. An execution server keeps a share of `executionMemoryMiB`. @limit Execution */
-const PARSED_BYTES_MAX = 16 * 1024 * 1024;
+const PARSED_BYTES_MAX = 8 * 1024 * 1024;
 /** A larger object is parsed on every use, so that it does not evict many small ones. */
 const LENGTH_MAX = 64 * 1024;
 
