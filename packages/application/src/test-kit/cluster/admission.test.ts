@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { z } from "zod";
 import { defineContract } from "../../authoring/define-contract.ts";
+import { defineAcceptance } from "../../authoring/index.ts";
 import { StoredData } from "../../engine/requests/stored-data.ts";
 import { attack } from "../attack/attack.ts";
 import type { Scenarios } from "../cases/scenarios.ts";
@@ -48,6 +49,48 @@ it.each<[string, TrialRequest, number]>([
   const { reply, outcome } = await kit.run(operation, {}, request);
   expect(reply.status).toBe(status);
   expect(outcome).toMatchObject(status === 200 ? { pass: true } : { pass: false, check: "allow" });
+});
+
+const notes = defineContract({
+  name: "notes",
+  title: "Notes",
+  version: 1,
+  derived: true,
+  users: {},
+  objects: { note: { key: "{id}", schema: z.strictObject({ text: z.string() }), linked: true } },
+  operations: {
+    add: {
+      title: "Add",
+      allow: ["user"],
+      input: z.object({ length: z.int().min(0) }),
+      output: z.null(),
+      access: [{ object: "note/{$new}", mode: "create" }],
+    },
+  },
+});
+const noteKit = (): TestKit =>
+  new TestKit({
+    contract: notes,
+    acceptance: defineAcceptance<typeof notes>({
+      $policies: { note: { read: true, create: ({ user }) => user === "ada" } },
+      add: { change: ({ input, newId }) => ({ [`note/${newId()}`]: { text: "x".repeat(input.length) } }) },
+    }),
+  });
+
+it("a result has the ID of what it created", async () => {
+  const kit = noteKit();
+  const { newId } = await kit.run("add", { length: 1 }, { user: "ada" });
+  expect(kit.value(`note/${newId}`)).toEqual({ text: "x" });
+});
+
+it.each([
+  ["policy", "eve", 1, 403],
+  ["oversize", "ada", 300_000, 422],
+])("a result that fails the check %s does not get its own reply", async (check, user, length, status) => {
+  const { outcome, reply, record } = await noteKit().run("add", { length }, { user });
+  expect(outcome).toMatchObject({ pass: false, check });
+  expect(reply).toMatchObject({ status, body: { status, detail: expect.stringContaining(check) } });
+  expect(record.reply.status).toBe(200);
 });
 
 it("a scenario may call only what its caller is allowed to", async () => {

@@ -14,8 +14,8 @@ import type { AcceptanceApplication } from "../../engine/records/application.ts"
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../engine/records/record.ts";
 import { effectsIn } from "../../engine/records/recorded-effects.ts";
 import type { ContractJson } from "../../model/contract/contract-json.ts";
-import { derivedId, factsOfTicket } from "../../model/names/request-facts.ts";
-import { claimOf, type ClientReply, clientReplyOf, sealForTrial, withTestCode } from "./accounts.ts";
+import { derivedId, factsOfTicket, newIdOf } from "../../model/names/request-facts.ts";
+import { type ClientReply, claimOf, clientReplyOf, sealForTrial, withTestCode } from "./accounts.ts";
 import { admissionProblem, defaultPrincipal } from "./admission.ts";
 import { useClusterTimeZoneAndLocale } from "./env.ts";
 import { mustCompile, mustPrepare } from "./must-compile.ts";
@@ -47,7 +47,10 @@ export type TrialOutcome = AcceptanceOutcome & { readonly mismatch?: Mismatch };
 
 /** The result of running one request in the kit. */
 export interface Trial extends ClientReply {
+  /** What the execution produced. If that was rejected, only `record.reply` has its reply. */
   readonly record: AcceptanceRecord;
+  /** The request's `$new`. Empty if it was refused before it had a result. */
+  readonly newId: string;
   /**
    * As a cluster would judge it. Besides the checks of the acceptance test: `allow` and `input` (the request is not
    * admitted, and nothing runs) and `oversize`.
@@ -125,10 +128,12 @@ export class TestKit {
     const unreadable = judged.pass ? judged.unreadable : undefined;
     const outcome: TrialOutcome = unreadable ? { pass: true } : judged;
     if (outcome.pass) for (const { object, after } of record.writes) this.#store(object, after);
-    const effects = effectsIn(record.writes, factsOfTicket(record).id).map((each) => withTestCode(this.contract, each));
+    const ticket = factsOfTicket(record);
+    const effects = effectsIn(record.writes, ticket.id).map((each) => withTestCode(this.contract, each));
     return {
       record,
-      ...clientReplyOf(this.contract, record, input),
+      ...(outcome.pass ? clientReplyOf(this.contract, record, input) : rejected(outcome)),
+      newId: newIdOf(ticket),
       outcome,
       effects,
       ...(unreadable && { unreadable }),
@@ -211,7 +216,16 @@ function answered(
 ): Trial {
   const reply = { status: problem.status, body: problem };
   const record = { ...facts, reads: [], writes: [], reply };
-  return { record, reply, outcome, effects: [] };
+  return { record, reply, newId: "", outcome, effects: [] };
+}
+
+/** No client gets the reply of a result that failed a check. Unlike a cluster, the kit names the check. */
+function rejected({ check, detail }: { readonly check: string; readonly detail: string }): ClientReply {
+  const problem =
+    check === "oversize"
+      ? { title: "The request exceeds a limit of the service", status: 422 }
+      : { title: "The request was rejected", status: 403 };
+  return { reply: { status: problem.status, body: { ...problem, detail: `${check}: ${detail}` } } };
 }
 
 const factsOf = (
