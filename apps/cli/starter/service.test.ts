@@ -37,7 +37,10 @@ test("users list only their own wallets", async () => {
 });
 
 test("no forged change is accepted, and no planted mistake exposes another's data", { timeout: 60_000 }, async () => {
-  const { stateChanging, acceptanceMutants } = await attackFolder(import.meta.dirname, { cases: 10 });
+  const report = await attackFolder(import.meta.dirname, { cases: 10 });
+  const { defects, neverSucceeded, survivors, stateChanging, acceptanceMutants } = report;
+  // `npm run attack` explains each finding.
+  expect({ defects, neverSucceeded, survivors }).toEqual({ defects: [], neverSucceeded: [], survivors: [] });
   expect(stateChanging.tried).toBeGreaterThan(0);
   expect(stateChanging.caught).toBe(stateChanging.tried);
   expect(acceptanceMutants?.length).toBeGreaterThan(0);
