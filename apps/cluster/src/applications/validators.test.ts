@@ -43,7 +43,7 @@ describe("input", () => {
     ],
     [
       { from: 1, to: 2, amount: "5" },
-      { field: "/amount", expected: "integer", got: "text of 1 characters" },
+      { field: "/amount", expected: "integer", got: "text of 1 character" },
     ],
     [
       { from: 1, to: 2, amount: 0 },

@@ -44,10 +44,11 @@ export function describeMistakes(mutants: readonly AcceptanceMutantReport[]): vo
   if (mutants.length === 0) return;
   const harmless = mutants.filter(({ passed }) => passed && !passed.isBreach);
   const breaches = breachesIn(mutants);
-  if (harmless.length > 0) print("mistakes that no second check would stop, and that give no access to others' data:");
+  if (harmless.length > 0)
+    print("planted mistakes that no second check would stop, and that give no access to others' data:");
   describeSurvivors(harmless);
   if (breaches.length > 0) {
-    print("mistakes that would let a caller change or read what is not theirs, or act in another's name:");
+    print("planted mistakes that would let a caller change or read what is not theirs, or act in another's name:");
     describeSurvivors(breaches);
     printAdvice("  add or tighten the policies of these types (see docs/develop/policies.md)");
   }

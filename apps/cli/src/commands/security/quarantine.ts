@@ -57,7 +57,7 @@ function registerList(quarantine: Command): void {
     }));
     if (options.json) return printJson(rows);
     printTable(
-      ["request", "operation", "client", "host", "reason", "check", "at", "state"],
+      ["request", "operation", "client", "host", "reason", "failed check", "at", "state"],
       items.map((row) => [
         shortened(row.requestId),
         row.operation,

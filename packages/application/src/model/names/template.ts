@@ -145,5 +145,5 @@ export function describe(value: unknown): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return "array";
   if (typeof value === "number") return Number.isInteger(value) ? `integer ${value}` : `number ${value}`;
-  return typeof value === "string" ? `text of ${value.length} characters` : typeof value;
+  return typeof value === "string" ? `text of ${value.length} character${value.length === 1 ? "" : "s"}` : typeof value;
 }

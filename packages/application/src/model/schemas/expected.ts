@@ -12,8 +12,9 @@ const boundary = (origin: unknown, limit: unknown, isLeast: boolean, isInclusive
   const amount = isInclusive
     ? `at ${isLeast ? "least" : "most"} ${limit}`
     : `${isLeast ? "more" : "less"} than ${limit}`;
-  if (origin === "string") return `text of ${amount} characters`;
-  return origin === "array" ? `${amount} items` : amount;
+  const plural = limit === 1 ? "" : "s";
+  if (origin === "string") return `text of ${amount} character${plural}`;
+  return origin === "array" ? `${amount} item${plural}` : amount;
 };
 
 const FORMATS: Readonly<Record<string, Phrase>> = {
