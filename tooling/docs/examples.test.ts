@@ -56,8 +56,8 @@ export default () => new TestKit({ contract, execution, acceptance: trusted.defa
 `;
 
 /** The service as it is after this page, in which Ada and Bob have registered and opened a wallet each. */
-async function serviceAfter(page: string) {
-  const files = { "execution.ts": "export default {};", ...stages.get(page), "kit.ts": KIT };
+async function serviceAfter(page: string, stage = stages.get(page)) {
+  const files = { "execution.ts": "export default {};", ...stage, "kit.ts": KIT };
   const kit: Kit = (await import(join(write(`run/${page}`, files, withSourceNames), "kit.ts"))).default();
   let now = 0;
   /** Every result must pass its test, so that no honest caller is quarantined. */
@@ -130,15 +130,35 @@ test("data.md: a bill's number is used once, and its payer lists it in pages", a
 });
 
 test.each(["guards", "versions"])("%s.md: a member spends from a wallet, but cannot manage it", async (page) => {
-  const { call, ada, bob } = await serviceAfter(page);
+  const { kit, call, ada, bob } = await serviceAfter(page);
   const spend = async () => (await call(bob, "transfer", { from: "ada", to: "bob", amount: 5 })).status;
   expect(await spend()).toBe(404);
   await call(ada, "share", { name: "ada", email: "bob@example.org" });
   expect(await spend()).toBe(200);
+  expect((await call(bob, "shared-with-me")).body).toEqual([kit.value("wallet/ada")]);
+  expect((await call(ada, "shared-with-me")).body).toEqual([]);
   expect((await call(bob, "share", { name: "ada", email: "ada@example.org" })).status).toBe(404);
   expect((await call(bob, "unshare", { name: "ada", member: bob })).status).toBe(404);
   await call(ada, "unshare", { name: "ada", member: bob });
   expect(await spend()).toBe(404);
+  expect((await call(bob, "shared-with-me")).body).toEqual([]);
+});
+
+test("policies.md: without the refusal in share, the policy stops a member who invites others", async () => {
+  const files = stages.get("policies") ?? {};
+  const acceptance = files["acceptance.ts"]?.replace(/^ *refusals: \{ missing: .*\n/m, "") ?? "";
+  const { kit, call, ada, bob } = await serviceAfter("unrefused", { ...files, "acceptance.ts": acceptance });
+  await call(ada, "share", { name: "ada", email: "bob@example.org" });
+  const trial = await kit.run("share", { name: "ada", email: "ada@example.org" }, { user: bob });
+  expect(trial).toMatchObject({ outcome: { pass: false, check: "policy" }, reply: { status: 403 } });
+});
+
+test("versions.md: the upgrade turns a member of policies.md into one of the new schema", async () => {
+  const [old, current] = [await serviceAfter("policies"), await serviceAfter("versions")];
+  for (const { call, ada } of [old, current]) await call(ada, "share", { name: "ada", email: "bob@example.org" });
+  const { upgrades } = await import(join(scratch, "run/versions/acceptance.ts"));
+  const upgraded = upgrades.member[2](old.kit.value(`member/ada/${old.bob}`));
+  expect(upgraded).toEqual(current.kit.value(`member/ada/${current.bob}`));
 });
 
 test("invariants.md: nobody bills themselves", async () => {
@@ -189,5 +209,5 @@ test("providers.md shows lines of the billing example, in their order", () => {
   }
 });
 
-// The test that testing.md shows becomes one of this file's.
+// The test that applications.md shows becomes one of this file's.
 await import(join(write("run/testing", stages.get("testing") ?? {}, withSourceNames), "service.test.ts"));
