@@ -12,7 +12,7 @@ const NEWEST_TRIED = 24;
 /** Parallel GC threads only contend with each other when there are more processes than cores. */
 const OF_ALL = ["--single-threaded-gc", "--v8-pool-size=1"];
 /** A busy server's heap grows to this multiple of its live objects before it is collected. Less costs CPU time. */
-export const HEAP_GROWTH = 2.5;
+export const HEAP_GROWTH = 2.25;
 /** Keeps compiled code and heap space through short idle periods; `tidy.ts` frees memory later. */
 const KEEPING = ["--no-memory-reducer", "--no-flush-bytecode", `--heap-growing-percent=${100 * (HEAP_GROWTH - 1)}`];
 /**

@@ -65,8 +65,8 @@ const PATIENT_FACTOR = 4;
 const START_LIMIT_MS = 60_000;
 /** Heap of an acceptance test worker. @limit Execution */
 const MEMORY_MEGABYTES = 128;
-/** Enough for most cached index pages to be replaced before a collection has to copy them. An idle thread uses less. */
-const YOUNG_MEGABYTES = 24;
+/** Little of what a test allocates outlives it. An idle thread uses less. */
+const YOUNG_MEGABYTES = 12;
 const BATCH_MAX = 64;
 /** How many times progress is checked within one time limit. */
 const POLLS_PER_LIMIT = 4;

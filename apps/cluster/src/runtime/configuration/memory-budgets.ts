@@ -10,7 +10,7 @@ import { UsageError } from "../command-errors.ts";
 export const MEMORY_BUDGETS = {
   replicaMemoryMiB: 192,
   masterMemoryMiB: 96,
-  executionMemoryMiB: 128,
+  executionMemoryMiB: 96,
   leakCheckMemoryMiB: 32,
 } as const;
 
@@ -41,7 +41,7 @@ export const masterShares = (budget: number) => ({
   store: { commitBytes: onHeap(budget, 5) / 2, bufferBytes: native(budget, 5) / 2 },
 });
 
-export const executionShares = (budget: number) => ({ cacheBytes: onHeap(budget, 10), parsedBytes: onHeap(budget, 6) });
+export const executionShares = (budget: number) => ({ cacheBytes: onHeap(budget, 13), parsedBytes: onHeap(budget, 3) });
 
 export const BUDGET_USES: Readonly<
   Record<MemoryBudget, { readonly purpose: string; readonly components: readonly ServerComponent[] }>
