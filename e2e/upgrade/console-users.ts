@@ -36,15 +36,15 @@ export async function makeConsoleUsers(old: Cluster) {
   const invitation = await invite(IVAN);
 
   return {
-    async checkSession(): Promise<void> {
-      expect(await roleIn(session)).toBe("operator");
-    },
-    async checkLogIns(): Promise<void> {
+    /** A restore ends every session and link, because it cannot know which were revoked after the backup. */
+    async check(isRestored: boolean): Promise<void> {
+      expect(await roleIn(session)).toBe(isRestored ? undefined : "operator");
       // The next code, because a code may work only once.
       await logIn(OLGA, { path: "verify-totp", code: code(Date.now() + 30_000) });
       await logIn(OLGA, { path: "verify-backup-code", code: offer.backupCodes[0] });
-      expect((await open().ask("auth/reset-password", invitation)).status, "the invitation").toBe(200);
-      await logIn(IVAN);
+      const { status } = await open().ask("auth/reset-password", invitation);
+      expect(status, "the invitation").toBe(isRestored ? 400 : 200);
+      if (!isRestored) await logIn(IVAN);
     },
   };
 }

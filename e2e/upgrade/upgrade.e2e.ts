@@ -146,11 +146,14 @@ function checkUpgrade(
     await checkRecords(cluster, records);
   });
   if (CHECKS_CONSOLE_USERS)
-    check("console sessions, passwords, second factors and invitations still work", [upgraded], async () => {
-      const { users } = await prepared();
-      if (name !== "backed-up") await users?.checkSession();
-      await users?.checkLogIns();
-    });
+    check(
+      "console passwords and second factors work, and only a restore ends sessions and invitations",
+      [upgraded],
+      async () => {
+        const { users } = await prepared();
+        await users?.check(name === "backed-up");
+      },
+    );
   checkMasters(cluster, "after the upgrade", [upgraded]);
   check("replicas can be added", [upgraded], async () => {
     const flags = ["degree", "apply", "state-replica", "--count", "5"];
