@@ -2,7 +2,7 @@
 #   npm run package && docker build -t redoubt:0.4.0 .
 
 # Debian 12 with Node.js and npm. Masters' volumes need the same major version of PostgreSQL for as long as they exist.
-ARG BASE_IMAGE=docker.io/library/node:24-bookworm-slim
+ARG BASE_IMAGE=docker.io/library/node:26-bookworm-slim
 FROM ${BASE_IMAGE}
 
 RUN mkdir -p /etc/postgresql-common \

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { createClient, runLoad } from "@redoubt/client";
 import { readFlags } from "./flags.mjs";
-import { localCluster } from "../tooling/setup/cluster.mjs";
+import { LocalCluster } from "../e2e/harness/local-cluster.ts";
 import { cpuMicroseconds } from "./processes.mjs";
 
 const USAGE = `npm run bench:execution -- [--work 1,10] [--seconds 5] [--callers 100] [--no-live] [--json]
@@ -43,7 +43,7 @@ if (!/^\d+(\.\d+)?(,\d+(\.\d+)?)*$/.test(values.work)) refuse("--work: expected 
 const print = (/** @type {string} */ line) => process.stderr.write(`${line}\n`);
 const rounded = (/** @type {number} */ value, /** @type {number} */ digits) => Number(value.toFixed(digits));
 
-const cluster = await localCluster({ data, portBase });
+const cluster = new LocalCluster({ data, portBase });
 const cpuMs = (/** @type {number} */ pid) => (cpuMicroseconds(pid) ?? 0) / 1_000;
 
 function measureWorkers() {

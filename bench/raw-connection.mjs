@@ -19,7 +19,7 @@ export async function open(url, localAddress) {
   /** @type {Buffer | undefined} */
   let received;
   let isClosed = false;
-  socket.on("data", (chunk) => {
+  socket.on("data", (/** @type {Buffer} */ chunk) => {
     received = received === undefined ? chunk : Buffer.concat([received, chunk]);
     const answer = answerIn(received);
     if (answer === undefined) return;

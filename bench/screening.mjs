@@ -140,7 +140,7 @@ const loadBoth = (pids, workload, durationSeconds) =>
 /** @param {number[]} pids @param {string} workload */
 async function measure(pids, workload) {
   // By count, because a regulator compiles its code over its first thousands of requests, however slow the machine is.
-  for (let done = 0; done < warmUp; ) {
+  for (let done = 0; done < warmUp;) {
     done += Math.min(...(await loadBoth(pids, workload, seconds)).map(({ requests }) => requests));
     session.print(`${workload}: warmed up with ${done} requests`);
   }

@@ -10,7 +10,7 @@ import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { localCluster } from "../tooling/setup/cluster.mjs";
+import { LocalCluster } from "../e2e/harness/local-cluster.ts";
 import { freePortBlock } from "../tooling/setup/ports.mjs";
 import { componentsOf } from "./processes.mjs";
 
@@ -18,7 +18,7 @@ import { componentsOf } from "./processes.mjs";
  * @typedef {object} System
  * @property {string} url
  * @property {string} key
- * @property {import("../tooling/setup/cluster.mjs").LocalCluster} [cluster] if it is Redoubt
+ * @property {import("../e2e/harness/local-cluster.ts").LocalCluster} [cluster] if it is Redoubt
  * @property {Record<string, string>} [paths] by operation, with the input's fields in braces; absent: as a cluster has them
  * @property {() => Promise<import("./processes.mjs").Components>} components as they are now
  * @property {() => Promise<void>} [settle] waits until what was answered is done as well
@@ -46,7 +46,7 @@ const PEERS = path("./dist/peers");
  * @returns {Promise<System>}
  */
 export async function startRedoubt(application, place, flags, checkout) {
-  const cluster = await localCluster({ data: join(place.folder, "cluster"), portBase: place.portBase, checkout });
+  const cluster = new LocalCluster({ data: join(place.folder, "cluster"), portBase: place.portBase, checkout });
   await cluster.start(["--app", resolve(application.folder), ...flags]).catch(async (error) => {
     await cluster.stop();
     throw error;

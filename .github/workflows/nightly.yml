@@ -46,5 +46,4 @@ jobs:
           - part: tracing
     uses: ./.github/workflows/suite.yml
     with:
-      node: "24"
       parts: ${{ matrix.part }}

@@ -4,10 +4,6 @@ name: Suite
 on:
   workflow_call:
     inputs:
-      node:
-        description: The version of Node.js
-        type: string
-        required: true
       parts:
         description: Parts of the long suite, separated by commas. Without it, `npm test` runs.
         type: string
@@ -31,7 +27,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           package-manager-cache: false
-          node-version: ${{ inputs.node }}
+          node-version-file: .nvmrc
       - name: Install the sandbox and promtool
         run: |
           sudo apt-get -qq update

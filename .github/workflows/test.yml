@@ -13,11 +13,4 @@ concurrency:
 
 jobs:
   test:
-    name: Node.js ${{ matrix.node }}
-    strategy:
-      fail-fast: false
-      matrix:
-        node: ["20", "22", "24", "26"]
     uses: ./.github/workflows/suite.yml
-    with:
-      node: ${{ matrix.node }}

@@ -17,7 +17,7 @@ await build({
   splitting: true,
   format: "esm",
   platform: "node",
-  target: "node20",
+  target: "node26",
   logLevel: "warning",
   // An application that a command loads must share these modules with it.
   external: ["@redoubt/application"],

@@ -1,7 +1,7 @@
 /** `npm run bench:attack`: how Conduit with three planted defects serves its users under attack. bench/README.md has the method. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { localCluster } from "../../tooling/setup/cluster.mjs";
+import { LocalCluster } from "../../e2e/harness/local-cluster.ts";
 import { freePortBlock } from "../../tooling/setup/ports.mjs";
 import { writeConduitWith } from "../../tooling/test/conduit/defects.mjs";
 import { registerVisitors } from "../../tooling/test/conduit/visitors.mjs";
@@ -59,7 +59,7 @@ const loads = flags.only.split(",");
 if (loads.some((name) => !LOADS.includes(name))) refuse(`--only: expected some of ${LOADS.join(", ")}`);
 if (flags.data === "") refuse("--data: expected a folder");
 const place = { data: join(flags.data, "cluster"), portBase: Number(flags["port-base"]) || (await freePortBlock()) };
-const cluster = await localCluster(place);
+const cluster = new LocalCluster(place);
 
 /** @param {string} line */
 const log = (line) => process.stderr.write(`${line}\n`);

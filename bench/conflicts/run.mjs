@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { createClient } from "@redoubt/client";
-import { localCluster } from "../../tooling/setup/cluster.mjs";
+import { LocalCluster } from "../../e2e/harness/local-cluster.ts";
 import { freePortBlock } from "../../tooling/setup/ports.mjs";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { readFlags } from "../flags.mjs";
@@ -42,7 +42,7 @@ function whole(name, max) {
 
 const [rounds, requests, callers] = [whole("rounds", 100), whole("requests", 10_000), whole("callers", 100)];
 if (flags.data === "") refuse("--data: expected a folder");
-const cluster = await localCluster({
+const cluster = new LocalCluster({
   data: flags.data,
   portBase: Number(flags["port-base"]) || (await freePortBlock()),
 });

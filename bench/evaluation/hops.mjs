@@ -30,7 +30,7 @@ function hopsOf(hops) {
 }
 
 /**
- * @param {import("../../tooling/setup/cluster.mjs").LocalCluster} cluster in the optimized profile
+ * @param {import("../../e2e/harness/local-cluster.ts").LocalCluster} cluster in the optimized profile
  * @param {import("../workloads.mjs").Workload} workload
  * @param {number} count of requests, one after the other
  * @returns {Promise<Hops>}

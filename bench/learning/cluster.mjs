@@ -46,7 +46,7 @@ export class ShopCluster {
   // Below the regulator's idle timeout, so that no request is sent on a connection that is being closed.
   #agent = new Agent({ keepAlive: true, timeout: 45_000 });
 
-  /** @param {import("../../tooling/setup/cluster.mjs").LocalCluster} cluster */
+  /** @param {import("../../e2e/harness/local-cluster.ts").LocalCluster} cluster */
   constructor(cluster) {
     this.#cluster = cluster;
     this.api = cluster.api;

@@ -7,7 +7,7 @@ import { SHOPPERS } from "../../examples/vulnerable-shop/traffic/legitimate.mjs"
 import { attacksOn, VULNERABILITIES } from "../../examples/vulnerable-shop/traffic/variants.mjs";
 import { freePortBlock } from "../../tooling/setup/ports.mjs";
 import { attackOnce, sendVariants } from "./attacks.mjs";
-import { localCluster } from "../../tooling/setup/cluster.mjs";
+import { LocalCluster } from "../../e2e/harness/local-cluster.ts";
 import { ShopCluster } from "./cluster.mjs";
 import { drain, measureFlood } from "./flood.mjs";
 import { countFalsePositives, warmUp } from "./legitimate.mjs";
@@ -145,7 +145,7 @@ async function measure(cluster) {
   return { seed, vulnerabilities, legitimate, flood };
 }
 
-const cluster = new ShopCluster(await localCluster({ data: flags.data, portBase }));
+const cluster = new ShopCluster(new LocalCluster({ data: flags.data, portBase }));
 for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"]))
   process.once(signal, () => void cluster.stop().finally(() => process.exit(1)));
 try {

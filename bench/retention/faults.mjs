@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { decodeSegmentHeader, locateRecord } from "@redoubt/cluster/bench";
 
-/** @typedef {import("../../tooling/setup/cluster.mjs").LocalCluster} LocalCluster */
+/** @typedef {import("../../e2e/harness/local-cluster.ts").LocalCluster} LocalCluster */
 
 const POLL_MS = 1_000;
 

@@ -14,7 +14,7 @@ const LOADERS = 3;
 const TURN_ROWS = 20_000;
 export const ROW_CALLERS = 20;
 
-/** A command that must succeed, however long it takes. @param {import("../../tooling/setup/cluster.mjs").LocalCluster} cluster @param {string[]} args */
+/** A command that must succeed, however long it takes. @param {import("../../e2e/harness/local-cluster.ts").LocalCluster} cluster @param {string[]} args */
 export async function runToEnd(cluster, ...args) {
   const { code, stdout, stderr } = await cluster.command(args, { limitMs: 0 });
   if (code !== 0) throw new Error(`redoubt ${args.join(" ")}: ${stdout}${stderr}`);

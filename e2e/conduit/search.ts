@@ -24,7 +24,7 @@ function formsOf(text: string) {
 const TAR_BLOCK = 512;
 
 function* tarEntries({ name, bytes }: Content): Generator<Content> {
-  for (let at = 0; at + TAR_BLOCK <= bytes.length && bytes[at] !== 0; ) {
+  for (let at = 0; at + TAR_BLOCK <= bytes.length && bytes[at] !== 0;) {
     const field: (from: number, length: number) => string = (from, length) =>
       bytes.toString("latin1", at + from, at + from + length).replace(/\0.*$/s, "");
     const size = Number.parseInt(field(124, 12), 8);
@@ -58,7 +58,7 @@ function varintAt(bytes: Buffer, from: number): [value: number, next: number] {
 function unsnappy(bytes: Buffer): Buffer {
   let [size, at] = varintAt(bytes, 0);
   const plain = Buffer.alloc(size);
-  for (let end = 0; at < bytes.length; ) {
+  for (let end = 0; at < bytes.length;) {
     const tag = bytes.readUInt8(at++);
     const [kind, high] = [tag & 3, tag >> 2];
     const extra = [Math.max(0, high - 59), 1, 2, 4][kind] as number;
@@ -84,7 +84,7 @@ function tableBlocks(bytes: Buffer): Buffer[] {
   };
   const index = blockAt(bytes, varintAt(bytes, varintAt(bytes, bytes.length - 48)[1])[1]);
   const blocks: Buffer[] = [];
-  for (let at = 0; at < index.length - 4 - 4 * index.readUInt32LE(index.length - 4); ) {
+  for (let at = 0; at < index.length - 4 - 4 * index.readUInt32LE(index.length - 4);) {
     const [keyLength, next] = varintAt(index, varintAt(index, at)[1]);
     const [valueLength, key] = varintAt(index, next);
     blocks.push(blockAt(index, key + keyLength));

@@ -102,7 +102,7 @@ export class LocalCluster extends Cluster {
 
   /** Replaces the certificates in a data folder by ones that end after this time. Returns their number. */
   static expireCertificates(data: string, lifetimeMs: number, authority = join(data, "ca")): Promise<string> {
-    const program = ["--conditions=source", "--import", "tsx", "apps/cluster/src/adapters/testing/end-certificates.ts"];
+    const program = ["--conditions=source", "apps/cluster/src/adapters/testing/end-certificates.ts"];
     const words = [process.execPath, ...program, data, String(lifetimeMs), authority];
     return outputOf("expiring certificates", startCommand(words, { cwd: projectRoot }));
   }

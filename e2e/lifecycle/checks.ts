@@ -33,7 +33,7 @@ async function checkAccounts(service: Service): Promise<void> {
 
 async function checkReminders({ cluster, model }: Service): Promise<void> {
   const days: number[] = [];
-  for (let after: string | undefined, isAtEnd = false; !isAtEnd; ) {
+  for (let after: string | undefined, isAtEnd = false; !isAtEnd;) {
     const { deliveries, next } = await cluster.api.effects.deliveries.query({
       name: "reminder",
       state: "pending",

@@ -55,7 +55,7 @@ export class FeedCopy {
   async follow(model: Model): Promise<void> {
     const { history } = this.#api;
     const { feed } = await history.openFeed.mutate({ types: ["account"], reason: "lifecycle test" });
-    for (let isAtEnd = false; !isAtEnd; ) {
+    for (let isAtEnd = false; !isAtEnd;) {
       const page = await history.feed.query({ feed, cursor: this.#cursor });
       for (const { key, value, schemaVersion } of page.changes.flatMap(({ writes }) => writes)) {
         const units = unitsOf(newestFactors(model).slice(0, schemaVersion - 1));

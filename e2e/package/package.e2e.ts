@@ -1,7 +1,6 @@
 /**
  * Follows docs/start/tutorial.md word for word in an empty folder, as a user with Node and npm but no checkout, from installation to the first
- * caught attack. With E2E_FROM_GIT, npm installs and builds from this repository's URL instead of the package file. E2E_NODE=22 runs
- * every command with that version of Node.js from npm.
+ * caught attack. With E2E_FROM_GIT, npm installs and builds from this repository's URL instead of the package file.
  */
 import { strict as assert } from "node:assert";
 import { spawn } from "node:child_process";
@@ -24,9 +23,9 @@ import { removeData } from "../../tooling/setup/scratch.mjs";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { check, type Need, step } from "../harness/suite.ts";
 import { readSteps, type Step } from "./page.ts";
-import { endShell, findFirst, shell } from "./shell.ts";
+import { endShell, shell } from "./shell.ts";
 
-const { E2E_FROM_GIT: isFromGit, E2E_NODE: node } = process.env;
+const isFromGit = process.env.E2E_FROM_GIT;
 const page = join(projectRoot, "docs/start/tutorial.md");
 const portBase = process.env.E2E_PORT_BASE ?? String(await freePortBlock());
 const packageFile = "./redoubt-0.4.0.tgz";
@@ -63,18 +62,6 @@ const here = (text: string) =>
     .replace(packageFile, isFromGit ? `git+${pathToFileURL(projectRoot).href.replace(/\/$/, "")}` : packageFile)
     .replaceAll("7400", portBase)
     .replace("--detach", `--detach --port-base ${portBase}`);
-
-/** @param version such as 22 */
-async function takeNode(version: string) {
-  const name = `node-${process.platform}-${process.arch}`;
-  const place = join(folder, "other-node");
-  mkdirSync(place);
-  await shell(place, `npm install --prefix . ${name}@${version}`);
-  findFirst(join(place, "node_modules", name, "bin"));
-  const taken = await shell(place, "node --version");
-  assert.ok(taken.startsWith(`v${version}.`), `Node.js ${version} expected, ${taken} is found`);
-  return taken.trim();
-}
 
 function bytesIn(below: string) {
   const files = readdirSync(below, { recursive: true, encoding: "utf8" });
@@ -130,7 +117,7 @@ async function type(command: string) {
 }
 
 /** Each step of the page needs all those before it. */
-const earlier: Need[] = node === undefined ? [] : [check(`Node.js ${node} installs from npm`, () => takeNode(node))];
+const earlier: Need[] = [];
 let newAt = 0;
 let caughtAt = Number.POSITIVE_INFINITY;
 for (const { file, text } of readSteps(page)) {

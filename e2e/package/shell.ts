@@ -1,5 +1,4 @@
 /** Commands as somebody types them, in a shell that knows nothing of the npm that runs the tests. */
-import { delimiter } from "node:path";
 import { outputOf, type Running, startCommand } from "../harness/command.ts";
 
 /** An installation from Git builds the whole product, which takes over ten minutes on a slow machine. */
@@ -11,11 +10,6 @@ const environment = Object.fromEntries(
 );
 // What npm knows of packages already is new enough for a test.
 Object.assign(environment, { npm_config_prefer_offline: "true", npm_config_audit: "false" });
-
-/** @param folder of programs that are found before all others */
-export function findFirst(folder: string) {
-  environment.PATH = `${folder}${delimiter}${environment.PATH}`;
-}
 
 let running: Running | undefined;
 

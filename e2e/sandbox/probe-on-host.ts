@@ -5,7 +5,7 @@ import type { Server } from "../harness/cluster.ts";
 import type { Host } from "../harness/namespaces/host.ts";
 import type { HostCluster } from "../harness/namespaces/host-cluster.ts";
 import { until } from "../harness/wait.ts";
-import { PROBE_ARGUMENTS, targetsOf } from "./probe/in-server.ts";
+import { PROBE_PROGRAM, targetsOf } from "./probe/in-server.ts";
 import type { Reached, Targets } from "./probe/probe.mjs";
 
 const MASTER_DATABASES_OFFSET = 69;
@@ -41,7 +41,7 @@ export async function targetsOn(
 
 export async function probeOn(host: Host, server: Server, targets: Targets): Promise<Reached> {
   const url = await inspectorOf(host.data, server.name, () => host.shell(`kill -USR1 ${server.pid}`));
-  const { code, stdout, stderr } = await host.run([process.execPath, ...PROBE_ARGUMENTS, url], {
+  const { code, stdout, stderr } = await host.run([process.execPath, PROBE_PROGRAM, url], {
     input: JSON.stringify(targets),
   });
   if (code !== 0) throw new Error(`the probe failed: ${stderr}`);

@@ -106,7 +106,7 @@ async function expectIndexed(): Promise<string> {
     const expected = all.filter((item) => item.shelf === shelf);
     const totals = { count: expected.length, sums: { price: expected.reduce((sum, { price }) => sum + price, 0) } };
     const found: Item[] = [];
-    for (let cursor: string | undefined | null; cursor !== null; ) {
+    for (let cursor: string | undefined | null; cursor !== null;) {
       const page = JSON.parse((await request("list", { shelf, after: cursor })).body);
       expect(page).toMatchObject({ ...totals, held: page.items.length });
       found.push(...page.items);

@@ -1,5 +1,5 @@
 /**
- * Runs a release, fills its cluster, and stores a backup of it: `npx tsx e2e/stored/make-backup.ts COMMIT FOLDER [PORT_BASE]`.
+ * Runs a release, fills its cluster, and stores a backup of it: `node e2e/stored/make-backup.ts COMMIT FOLDER [PORT_BASE]`.
  * The stopped cluster stays in FOLDER/COMMIT. Its keys and passwords are made for it, and protect nothing.
  */
 import { strict as assert } from "node:assert";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { AcceptanceRecord } from "@redoubt/application/internal";
 import { TestKit } from "@redoubt/application/test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";
 import { z } from "zod";
 import acceptance from "./acceptance.ts";
@@ -291,7 +291,7 @@ test("no sequence of requests creates or loses money, except through deposits an
   );
   const small = { ...contract, genesis: contract.genesis().slice(0, 5) };
   await fc.assert(
-    fc.asyncProperty(fc.array(request, { maxLength: 12 }), async (requests) => {
+    fc.property(fc.array(request, { maxLength: 12 }), async (requests) => {
       const kit = new TestKit({ contract: small, execution, acceptance });
       let expected = total(kit);
       for (const { operation, input } of requests) {

@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { localCluster } from "../setup/cluster.mjs";
+import { LocalCluster } from "../../e2e/harness/local-cluster.ts";
 
 const pauseMs = 200;
 const customers = 1000;
@@ -33,7 +33,7 @@ async function sendOne(client, signal) {
 const { values } = parseArgs({
   options: { data: { type: "string" }, "port-base": { type: "string" }, json: { type: "boolean" } },
 });
-const cluster = await localCluster({ data: values.data ?? "", portBase: Number(values["port-base"]) });
+const cluster = new LocalCluster({ data: values.data ?? "", portBase: Number(values["port-base"]) });
 const stop = new AbortController();
 for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) process.on(signal, () => stop.abort());
 

@@ -19,7 +19,7 @@ export const boundaries = [
   {
     folder: "packages/application/src/test-kit/",
     ours: ["@redoubt/shared"],
-    external: ["zod", "fast-check", "esbuild", "typescript"],
+    external: ["zod", "fast-check", "pure-rand", "esbuild", "typescript"],
     node: true,
   },
   { folder: "packages/application/", ours: ["@redoubt/shared"], external: ["zod", "@noble/hashes"], node: true },

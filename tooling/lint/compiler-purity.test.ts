@@ -19,6 +19,6 @@ test.each(["protocol", "simulator", "adversary"])(
   "packages/%s is compiled without any library but the language's",
   (name) => {
     const { compilerOptions } = JSON.parse(compile("-p", `packages/${name}/tsconfig.json`, "--showConfig"));
-    expect(compilerOptions).toMatchObject({ lib: ["es2023"], types: [], strict: true });
+    expect(compilerOptions).toMatchObject({ lib: ["es2026"], types: [], strict: true });
   },
 );

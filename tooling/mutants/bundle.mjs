@@ -17,7 +17,7 @@ export async function bundleSimulator(root, texts, outfile) {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     conditions: ["source"],
     logLevel: "error",
     plugins: [

@@ -5,16 +5,12 @@
 
 /**
  * Says what is wrong with a Node version, or nothing.
- * @param {string} version such as "20.20.2"
+ * @param {string} version such as "26.1.0"
  * @returns {string | undefined} one line with the remedy
  */
 export function explainOldNode(version) {
-  const parts = version.split(".").map(Number);
-  const major = parts[0] || 0;
-  const minor = parts[1] || 0;
-  // The versions that Prisma supports, as in `engines` of package.json.
-  if ((major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major >= 24) return undefined;
-  return `redoubt needs Node 20.19+, 22.12+ or 24+ and this is Node ${version}: install a supported version (https://nodejs.org, or \`nvm install 24\`) and repeat the command`;
+  if (Number.parseInt(version, 10) >= 26) return undefined;
+  return `redoubt needs Node 26 or later and this is Node ${version}: install a supported version (https://nodejs.org, or \`nvm install 26\`) and repeat the command`;
 }
 
 /** Exits with an explanation when this Node version is not supported. */

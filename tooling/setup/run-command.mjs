@@ -23,8 +23,7 @@ const signalExitBase = 128;
  */
 function runProgram(args, environment) {
   return new Promise((resolve) => {
-    const loader = args[0]?.endsWith(".ts") ? ["--import", "tsx"] : [];
-    const child = spawn(process.execPath, [...loader, ...args], {
+    const child = spawn(process.execPath, args, {
       cwd: projectRoot,
       env: environment,
       stdio: "inherit",

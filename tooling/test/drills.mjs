@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { LoadGenerator } from "@redoubt/bench/measure";
-import { localCluster } from "../setup/cluster.mjs";
+import { LocalCluster } from "../../e2e/harness/local-cluster.ts";
 import { summarize } from "./drill-summary.mjs";
 
 const drillLimitMs = 30 * 60_000;
@@ -30,7 +30,7 @@ async function transfer({ url, key }, requests) {
   }
 }
 
-/** Starts the billing example's provider, and sets its secrets. @param {import("../setup/cluster.mjs").LocalCluster} cluster */
+/** Starts the billing example's provider, and sets its secrets. @param {import("../../e2e/harness/local-cluster.ts").LocalCluster} cluster */
 async function connectProvider(cluster) {
   const program = fileURLToPath(new URL("../../examples/billing/provider/run.mjs", import.meta.url));
   const provider = spawn(process.execPath, [program, "0", cluster.caller.url], {
@@ -57,7 +57,7 @@ async function connectProvider(cluster) {
  * @returns {Promise<{ drills: DrillReport[], seconds: number, reason: string | undefined }>}
  */
 async function runOnCluster({ data, portBase, flags, names, requests, hasProvider }) {
-  const cluster = await localCluster({ data, portBase });
+  const cluster = new LocalCluster({ data, portBase });
   /** @type {import("node:child_process").ChildProcess | undefined} */
   let provider;
   try {

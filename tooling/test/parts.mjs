@@ -143,8 +143,6 @@ const sharingReleaseParts = [
   })),
   { name: "hosts-growth", minutes: 40, lock: RELEASES, e2e: "hosts/growth", aliases: ["hosts"] },
   { name: "package", minutes: 10, e2e: "package" },
-  { name: "package-node-22", minutes: 12, e2e: "package", env: { E2E_NODE: "22" } },
-  { name: "package-node-24", minutes: 12, e2e: "package", env: { E2E_NODE: "24" } },
   { name: "chart", minutes: 20, e2e: "kubernetes/chart" },
   { name: "takeovers-more", minutes: 30, e2e: "failover/takeovers" },
   { name: "manager-takeovers-more", minutes: 30, e2e: "failover/manager-takeovers" },

@@ -8,10 +8,8 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
-const [major, minor] = process.versions.node.split(".").map(Number);
-// The versions that Prisma supports, as in `engines` of package.json.
-if (!((major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major >= 24)) {
-  process.stderr.write(`redoubt: Node.js 20.19+, 22.12+ or 24+ is required, but this is ${process.versions.node}\n`);
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  process.stderr.write(`redoubt: Node.js 26 or later is required, but this is ${process.versions.node}\n`);
   process.exit(1);
 }
 const pathOf = (relative) => fileURLToPath(new URL(relative, import.meta.url));

@@ -43,7 +43,7 @@ function connect({ send }: Access): Administration {
 /** Retries, because nothing listens for a moment during a manager failover or restart. */
 async function fetchWithRetries(data: string, url: string, init: RequestInit): Promise<Response> {
   const startedAt = performance.now();
-  for (let wasSent = false; ; ) {
+  for (let wasSent = false; ;) {
     try {
       return await fetch(url, { ...init, signal: AbortSignal.timeout(REQUEST_LIMIT_MS) });
     } catch (error) {

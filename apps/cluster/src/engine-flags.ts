@@ -7,7 +7,7 @@ import type { Component } from "@redoubt/shared";
 type Program = Component | "console";
 
 /** Node.js refuses to start with an unknown V8 flag, so versions newer than this run with their defaults. */
-const NEWEST_TRIED = 24;
+const NEWEST_TRIED = 26;
 
 /** Parallel GC threads only contend with each other when there are more processes than cores. */
 const OF_ALL = ["--single-threaded-gc", "--v8-pool-size=1"];

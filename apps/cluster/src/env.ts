@@ -227,8 +227,5 @@ export function inheritedEnvironment(component = ""): Record<string, string> {
   return kept;
 }
 
-/**
- * These components trust only the cluster's own authority. With extra authorities configured, Node.js 20 would load all
- * its root certificates at every start.
- */
+/** These components talk only to the cluster, so they need no other authorities and no proxy. */
 const INSIDE_ALONE = ["execution-server", "acceptance-test-server", "state-replica"];

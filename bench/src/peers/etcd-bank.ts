@@ -37,7 +37,7 @@ const range = (key: string) => ({ requestRange: { key } });
 const storedIn = ({ value }: KeyValue) => JSON.parse(Buffer.from(value, "base64").toString());
 
 export class EtcdBank {
-  readonly #agent = new Agent({ keepAlive: true, noDelay: true });
+  readonly #agent = new Agent({ keepAlive: true });
   readonly #known = new Map<number, Known>();
   /** Transfers of one account follow each other: side by side all but one would have to try again. */
   readonly #tails = new Map<number, Promise<unknown>>();

@@ -91,7 +91,7 @@ export class OrderedLinks<Message = OrderedMessage> {
     let received = Buffer.alloc(0);
     let from = -1;
     socket.on("error", () => socket.destroy());
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer<ArrayBuffer>) => {
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
       while (received.length >= HEAD_BYTES && received.length >= HEAD_BYTES + received.readUInt32LE(0)) {
         const end = HEAD_BYTES + received.readUInt32LE(0);

@@ -12,7 +12,6 @@ import { createRequire } from "node:module";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { setFlagsFromString } from "node:v8";
 import { type Balance, openingBalances } from "./bank.ts";
 import { contractOf } from "./http-service.ts";
 import { Programs } from "./programs.ts";
@@ -43,19 +42,6 @@ interface Sdk {
 // Standard output is for whoever started this process. Errors of the SDK go to the other one, and nothing less than an error.
 const ignore = () => undefined;
 globalThis.console = Object.assign(new Console(process.stderr), { info: ignore, warn: ignore });
-
-// Node.js 20 ends with "unreachable code" when it inlines calls into the SDK's WebAssembly.
-setFlagsFromString("--no-turbo-inline-js-wasm-calls");
-
-/** The SDK is written for Node.js 22; of what it uses, 20 lacks this. */
-const promises = Promise as { withResolvers?: () => object };
-promises.withResolvers ??= () => {
-  let settlers = {};
-  const promise = new Promise((resolve, reject) => {
-    settlers = { resolve, reject };
-  });
-  return { promise, ...settlers };
-};
 
 const sdkFile = createRequire(join(sdkFolder, "package.json")).resolve("@restatedev/restate-sdk");
 const { TerminalError, object, createEndpointHandler } = (await import(pathToFileURL(sdkFile).href)) as Sdk;

@@ -3,7 +3,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../../../tooling/setup/workspaces.mjs";
-import { INSPECTOR_LIMIT_MS, inspectingArguments, inspectorOf } from "../../../tooling/test/inspector/inspector.mjs";
+import { inspectorOf } from "../../../tooling/test/inspector/inspector.mjs";
+import { INSPECTOR_LIMIT_MS } from "../../../tooling/test/inspector/session.mjs";
 import type { LocalCluster, LocalOptions } from "../../harness/local-cluster.ts";
 import { isAlive } from "../../harness/processes.ts";
 import type { Reached, Targets } from "./probe.mjs";
@@ -42,7 +43,7 @@ export function targetsOf(
   };
 }
 
-export const PROBE_ARGUMENTS = inspectingArguments(join(import.meta.dirname, "run-probe.mjs"));
+export const PROBE_PROGRAM = join(import.meta.dirname, "run-probe.mjs");
 
 export async function probeFrom(
   cluster: LocalCluster,
@@ -56,7 +57,7 @@ export async function probeFrom(
     timeout: INSPECTOR_LIMIT_MS,
     maxBuffer: 2 ** 26,
   } as const;
-  return JSON.parse(execFileSync(process.execPath, [...PROBE_ARGUMENTS, url], options)) as Reached;
+  return JSON.parse(execFileSync(process.execPath, [PROBE_PROGRAM, url], options)) as Reached;
 }
 
 /** The probe's daemon, as the host sees it. */

@@ -27,7 +27,7 @@ async function readText(response: Response): Promise<string> {
   if (!reader) return response.text();
   const decoder = new TextDecoder();
   let text = "";
-  for (let length = 0; length <= ANSWER_BYTES_MAX; ) {
+  for (let length = 0; length <= ANSWER_BYTES_MAX;) {
     const { done, value } = await reader.read();
     if (done) return text + decoder.decode();
     length += value.length;

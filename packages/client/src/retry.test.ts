@@ -1,5 +1,5 @@
 import { readRetryAfter } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { pauseBefore } from "./retry.ts";
 
@@ -31,8 +31,8 @@ test.each([
   expect(pauseBefore({ ...question, chance, answer: { status: 429, retryAfterMs } })).toBe(expected);
 });
 
-test("no pause ever ends after the deadline", () => {
-  fc.assert(
+test("no pause ever ends after the deadline", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 100 }),
       fc.integer({ min: -10, max: 5_000 }),

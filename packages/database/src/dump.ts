@@ -124,7 +124,7 @@ export class DatabaseMoment {
     const known = await this.#client.query(batchMs, "SELECT 1 FROM pg_class WHERE oid = $1::regclass", [name]);
     if (known.length === 0) throw new Error(`a migration replaced the table ${table} during the backup; try again`);
     const fetch = (count: number) => this.#client.query<{ row: string }>(batchMs, `FETCH ${count} FROM rows`);
-    for (let next = fetch(ROWS_AT_ONCE.first); ; ) {
+    for (let next = fetch(ROWS_AT_ONCE.first); ;) {
       const rows = await next;
       if (rows.length === 0) break;
       const mean = rows.reduce((sum, { row }) => sum + row.length, 0) / rows.length;

@@ -9,7 +9,7 @@ import {
   readStoredBatch,
   ZERO_DIGEST,
 } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { nodeHasher } from "./testing/hasher.test-support.ts";
 import { digestOf, order, summaryOf, ToyHolder } from "./testing/toy.test-support.ts";
@@ -50,10 +50,10 @@ describe("a batch", () => {
     expect(decode(encodeBatch(former))).toEqual(former);
   });
 
-  it("has one encoding: changed bytes are refused, or are the encoding of a batch with another digest", () => {
+  it("has one encoding: changed bytes are refused, or are the encoding of a batch with another digest", async () => {
     const edit = fc.tuple(fc.nat(bytes.length - 1), fc.oneof(fc.nat(2), fc.nat(255)));
     let decoded = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(edit, { minLength: 1, maxLength: 2 }), (edits) => {
         const changed = Buffer.from(bytes);
         for (const [at, byte] of edits) changed[at] = byte;

@@ -2,7 +2,6 @@ export * from "./change.ts";
 export * from "./components.ts";
 export * from "./decisions.ts";
 export * from "./duplicates.ts";
-export * from "./encoding/base64.ts";
 export * from "./encoding/bytes.ts";
 export * from "./encoding/canonical-json.ts";
 export * from "./encoding/erased-value.ts";

@@ -30,7 +30,7 @@ const settingsOf = ({ name, file }) =>
       newlineKind: "lf",
       compiler: {
         overrideTsconfig: {
-          compilerOptions: { strict: true, skipLibCheck: true, module: "nodenext", target: "es2023", types: ["node"] },
+          compilerOptions: { strict: true, skipLibCheck: true, module: "nodenext", target: "es2025", types: ["node"] },
           files: entries.map((each) => each.file),
         },
       },

@@ -76,6 +76,7 @@ function judgeRelative(project, file, imported) {
     !stays &&
     !(isTooling && (file.isTest || own === "e2e" || own === "bench")) &&
     !(own === "e2e" && testSupport.some((folder) => target.startsWith(folder))) &&
+    !(target === "e2e/harness/local-cluster.ts" && (own === "bench" || own === "tooling")) &&
     !(file.isTest && target.startsWith("examples/"))
   ) {
     return `reaches out of ${own} to ${target}: import the package by its name`;

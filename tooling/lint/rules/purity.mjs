@@ -9,7 +9,7 @@ const pureFolders = /^packages\/(protocol|simulator|adversary)\//;
 
 /** Matches standalone words, not property or method names: `this.async` and `{ Date: 1 }` are harmless. */
 const bannedWords =
-  /(?<![.\w$#])(async|await|Date|Promise|setTimeout|setInterval|setImmediate|queueMicrotask|globalThis)(?![\w$]|\??:)/g;
+  /(?<![.\w$#])(async|await|Date|Temporal|Promise|setTimeout|setInterval|setImmediate|queueMicrotask|globalThis)(?![\w$]|\??:)/g;
 /**
  * These are also common local names, so match their use, in files that declare no variable or parameter of that name.
  * (The compiler rejects the real globals reliably.)

@@ -1,18 +1,13 @@
 /** Opens Node's inspector in a process of a test's or a benchmark's cluster. */
-import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { isFree } from "../../setup/ports.mjs";
 import { until } from "../until.mjs";
+import { evaluate, INSPECTOR_LIMIT_MS } from "./session.mjs";
 
 /** @typedef {{ readonly name: string, readonly pid: number }} Inspected */
 
-export const INSPECTOR_LIMIT_MS = 30_000;
 const PORT = 9_229;
-
-/** Of `node`, for a program that uses `session.mjs`. The inspector's URL follows. @param {string} program */
-export const inspectingArguments = (program) => ["--experimental-websocket", "--no-warnings", program];
 
 /**
  * SIGUSR1 opens the inspector. Its address is taken from the server's own log, so no other process can be reached.
@@ -38,6 +33,5 @@ export async function inspectorOf(data, server, signal) {
  */
 export async function evaluateCollected(data, { name, pid }, expression) {
   const url = await inspectorOf(data, name, () => process.kill(pid, "SIGUSR1"));
-  const words = [...inspectingArguments(join(import.meta.dirname, "collect-and-evaluate.mjs")), url, expression];
-  return Number((await promisify(execFile)(process.execPath, words, { timeout: INSPECTOR_LIMIT_MS })).stdout);
+  return Number(await evaluate(url, expression, ["HeapProfiler.collectGarbage"]));
 }

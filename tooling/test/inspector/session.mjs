@@ -1,23 +1,25 @@
-/** A client of Node's inspector. It needs a program of its own, because Node.js 20 has WebSocket only with `--experimental-websocket`. */
+/** A client of Node's inspector. */
 import { once } from "node:events";
 
+export const INSPECTOR_LIMIT_MS = 30_000;
 /** Frees the inspector's port for the next process. The call waits until this connection is closed. */
 const CLOSE = 'void setImmediate(() => process.getBuiltinModule("node:inspector").close())';
 
 /**
- * Prints the value of the expression as JSON, and exits.
+ * Returns the value of the expression in the inspected process.
  * @param {string} url of the inspector
  * @param {string} expression
  * @param {string[]} [methods] of the inspector's protocol, which are called first
  */
-export async function printEvaluated(url, expression, methods = []) {
+export async function evaluate(url, expression, methods = []) {
   const socket = new WebSocket(url);
-  await once(socket, "open");
+  const signal = AbortSignal.timeout(INSPECTOR_LIMIT_MS);
+  await once(socket, "open", { signal });
   let id = 0;
   /** @param {string} method @param {object} [params] */
   const post = async (method, params) => {
     socket.send(JSON.stringify({ id: ++id, method, params }));
-    const [{ data }] = await once(socket, "message");
+    const [{ data }] = await once(socket, "message", { signal });
     return data;
   };
   for (const method of methods) await post(method);
@@ -25,5 +27,6 @@ export async function printEvaluated(url, expression, methods = []) {
   const { result } = JSON.parse(data);
   if (result?.result.value === undefined) throw new Error(`the expression has no value: ${data}`);
   await Promise.race([post("Runtime.evaluate", { expression: CLOSE }), once(socket, "close")]);
-  process.stdout.write(JSON.stringify(result.result.value), () => process.exit());
+  socket.close();
+  return result.result.value;
 }

@@ -66,7 +66,7 @@ export class RemoteTransport {
   /** Rejects with a CommandFailure that names the cause for each address. */
   async send(path: string, call: Call): Promise<Response> {
     const limit = performance.now() + this.#failoverMs;
-    for (let isUnconfirmed = false; ; ) {
+    for (let isUnconfirmed = false; ;) {
       const failures: [string, Failed][] = [];
       for (const origin of this.#origins) {
         const result = await sendOnce(`${origin}${path}`, call, this.#authority);

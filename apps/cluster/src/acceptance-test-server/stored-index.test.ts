@@ -1,6 +1,6 @@
 import { ConfidentialIndex, type ContractJson, type FindConfidential } from "@redoubt/application/internal";
 import { MemoryRows } from "@redoubt/protocol";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { FilteredTable } from "./filtered-table.ts";
 import { StoredIndex } from "./stored-index.ts";
@@ -21,7 +21,7 @@ function hitsIn(text: string, find: FindConfidential): string[] {
   return hits.sort();
 }
 
-it("finds what the index in memory finds, across restarts, and leaves no row behind", () => {
+it("finds what the index in memory finds, across restarts, and leaves no row behind", async () => {
   const lengths = fc.constantFrom(0, 5, 6, 7, 23, 24, 25, 96, 97, 1_030);
   const word = fc
     .tuple(fc.string({ unit: fc.constantFrom("a", "ж", "𠀀"), maxLength: 3 }), lengths)
@@ -56,7 +56,7 @@ it("finds what the index in memory finds, across restarts, and leaves no row beh
       expect([...rows.rows.keys()]).toEqual([]);
     },
   );
-  fc.assert(property, { numRuns: 30 });
+  await fc.assert(property, { numRuns: 30 });
 });
 
 it("names the oldest owner and its field, and has no value in a key or in the checkpoint", () => {

@@ -1,5 +1,5 @@
 import { escapeCell, unescapeCell } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { csvLines, EXPLICIT_NULL, spreadsheetLines } from "./csv-writer.ts";
 
@@ -16,9 +16,9 @@ test.each(["=1", "+1", "-1", "@SUM(A1)", "\t1", "\r1", " =1", "\n=1", "＝1"])("
   expect(csvLines([[text]], { quotesAllText: true })).toBe(`"'${text}"\r\n`);
 });
 
-test("escaping can be undone", () => {
+test("escaping can be undone", async () => {
   const text = fc.string({ unit: fc.constantFrom("'", "=", " ", "\t", "a", "\\N", "-") });
-  fc.assert(fc.property(text, (each) => unescapeCell(escapeCell(each)) === each));
+  await fc.assert(fc.property(text, (each) => unescapeCell(escapeCell(each)) === each));
 });
 
 test("protects what a spreadsheet would change", () => {

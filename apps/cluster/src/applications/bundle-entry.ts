@@ -1,5 +1,5 @@
 /**
- * One esbuild call, which bundles a TypeScript file and its imports into one ES module for Node 20.
+ * One esbuild call, which bundles a TypeScript file and its imports into one ES module.
  * `@redoubt/application` and zod always come from this installation, wherever the application's folder is.
  */
 import { join, sep } from "node:path";
@@ -100,7 +100,7 @@ async function buildWith(
     write: false,
     metafile: true,
     format: entry.format ?? "esm",
-    target: "node20",
+    target: "node26",
     platform: entry.rules !== "acceptance" ? "node" : "neutral",
     conditions: ["source", "import"],
     sourcemap: entry.isMapped ? "inline" : false,

@@ -2,7 +2,7 @@
  * Generates the three source files of applications from a seed: varied schemas; correct, careless or wrong handlers;
  * and acceptance tests whose comparisons are either correct or pass only by chance.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Schemas of a field, each with values that are tried beside those a generator makes. */
 const SCHEMAS: readonly (readonly [schema: string, values: readonly unknown[]])[] = [
@@ -64,10 +64,10 @@ export interface GeneratedApplication {
   readonly operations: readonly { readonly name: string; readonly values: readonly unknown[] }[];
 }
 
-export function generatedApplication(seed: number, count: number): GeneratedApplication {
+export async function generatedApplication(seed: number, count: number): Promise<GeneratedApplication> {
   const choice = fc.tuple(fc.constantFrom(...SCHEMAS), fc.constantFrom(...HANDLERS), fc.constantFrom(...CHECKS));
   // Cycles through all handlers and checks; the seed chooses the schemas.
-  const parts = fc.sample(choice, { seed, numRuns: count }).map(([schema, handler, check], index) => ({
+  const parts = (await fc.sample(choice, { seed, numRuns: count })).map(([schema, handler, check], index) => ({
     name: `operation-${index}`,
     schema,
     handler: index % 2 === 0 ? (HANDLERS[(seed + index / 2) % HANDLERS.length] as string) : handler,

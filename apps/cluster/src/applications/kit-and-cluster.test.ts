@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { ContractJson } from "@redoubt/application/internal";
 import { type ApplicationFiles, arbitraryOf, TestKit } from "@redoubt/application/test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { bundleApplication } from "./bundle-application.ts";
 import { bundleEntry } from "./bundle-entry.ts";
@@ -64,9 +64,13 @@ function clusterOf(application: LoadedApplication) {
 }
 
 /** Inputs that the schemas allow, and near misses. */
-function inputsOf(contract: ContractJson, { name, values }: GeneratedApplication["operations"][number], seed: number) {
+async function inputsOf(
+  contract: ContractJson,
+  { name, values }: GeneratedApplication["operations"][number],
+  seed: number,
+) {
   const schema = contract.operations[name]?.input as { properties: { value: Readonly<Record<string, unknown>> } };
-  const generated = fc.sample(arbitraryOf(schema.properties.value), { seed, numRuns: VALUES_GENERATED });
+  const generated = await fc.sample(arbitraryOf(schema.properties.value), { seed, numRuns: VALUES_GENERATED });
   return [
     ...values.map((value) => ({ id: "A", value })),
     ...generated.map((value) => ({ id: "b", value })),
@@ -86,7 +90,7 @@ const seen = new Set<string>();
 test.each(SEEDS)(
   "generated application %i",
   async (seed) => {
-    const generated = generatedApplication(seed, OPERATIONS);
+    const generated = await generatedApplication(seed, OPERATIONS);
     const folder = join(scratch, `application-${seed}`);
     mkdirSync(folder);
     for (const [name, text] of Object.entries(generated.files)) writeFileSync(join(folder, name), text);
@@ -96,7 +100,7 @@ test.each(SEEDS)(
     const cluster = clusterOf(bundled.value);
     const kit = new TestKit(files);
     for (const operation of generated.operations)
-      for (const input of inputsOf(bundled.value.contract, operation, seed)) {
+      for (const input of await inputsOf(bundled.value.contract, operation, seed)) {
         const expected = comparable(await inKit(kit, operation.name, input));
         const found = comparable((await cluster(operation.name, input)).replace(/^thrown: \w*Error: /, "thrown: "));
         expect({ operation: operation.name, input, end: found }).toEqual({

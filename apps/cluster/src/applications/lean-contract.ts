@@ -76,7 +76,7 @@ export const leanContract = (folder: string): Plugin => ({
       try {
         const { code } = await transform(await readFile(path, "utf8"), {
           loader: "ts",
-          target: "node20",
+          target: "node26",
           sourcefile: "contract.ts",
           sourcemap: "inline",
           sourcesContent: false,

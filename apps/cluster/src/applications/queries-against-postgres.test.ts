@@ -7,7 +7,7 @@ import {
   resolveScope,
   StoredData,
 } from "@redoubt/application/internal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { z } from "zod";
@@ -49,7 +49,7 @@ const COLUMNS = {
   uuid: {
     schema: z.uuid(),
     sql: "uuid",
-    values: fc.constantFrom(...fc.sample(fc.uuid(), { seed: SEED, numRuns: 20 })),
+    values: fc.constantFrom(...(await fc.sample(fc.uuid(), { seed: SEED, numRuns: 20 }))),
   },
   whole: { schema: z.int(), sql: "bigint", values: fc.oneof(fc.integer({ min: -3, max: 12 }), fc.maxSafeInteger()) },
   ratio: { schema: z.number(), sql: "float8", values: fc.constantFrom(-1e300, -2.5, 0, 1e-7, 0.1, 0.3, 2, 10, 1e21) },
@@ -186,7 +186,10 @@ beforeAll(async () => {
     { requiredKeys: NAMES.slice(4) as never[] },
   );
   // Updates and deletions leave separators in the trees whose rows are gone.
-  const writes = fc.sample(fc.tuple(fc.nat(ROWS), fc.option(row, { freq: 6 })), { seed: SEED, numRuns: 2 * ROWS });
+  const writes = await fc.sample(fc.tuple(fc.nat(ROWS), fc.option(row, { freq: 6 })), {
+    seed: SEED,
+    numRuns: 2 * ROWS,
+  });
   const data = new StoredData(contract);
   const rows = new Map<string, object | null>();
   for (let from = 0; from < writes.length; from += 50) {
@@ -289,9 +292,9 @@ async function select(
 test(`${QUERIES} queries give the same rows, counts and following pages`, async () => {
   let filled = 0;
   for (const [at, index] of INDEXES.entries())
-    for (const [run, input] of fc
-      .sample(inputsOf(index), { seed: SEED + at, numRuns: QUERIES / INDEXES.length })
-      .entries()) {
+    for (const [run, input] of (
+      await fc.sample(inputsOf(index), { seed: SEED + at, numRuns: QUERIES / INDEXES.length })
+    ).entries()) {
       const bounds = BOUNDS[run % BOUNDS.length] as Bounds;
       const name = `query${at}-${bounds.join("-")}`;
       const { keys, count } = await select(index, input, bounds);
@@ -339,7 +342,7 @@ const keysOf = ({ objects }: Found): unknown[] => objects.map((object) => object
 test("sums and an order that the input chooses give the same results", async () => {
   const states = fc.array(fc.option(COLUMNS.state.values), { maxLength: 4 });
   const inputs = fc.record({ states, sort: fc.constantFrom("newest", "largest", undefined) });
-  for (const [run, input] of fc.sample(inputs, { seed: SEED, numRuns: 100 }).entries()) {
+  for (const [run, input] of (await fc.sample(inputs, { seed: SEED, numRuns: 100 })).entries()) {
     const order = input.sort === "largest" ? "whole DESC NULLS LAST, flag NULLS FIRST" : '"day" DESC NULLS LAST';
     const matches = `FROM rows WHERE state = ANY($1)${input.states.includes(null) ? " OR state IS NULL" : ""}`;
     const page = `ARRAY(SELECT id ${matches} ORDER BY ${order}, id LIMIT 10) AS keys`;
@@ -353,7 +356,9 @@ test("sums and an order that the input chooses give the same results", async () 
 
 test("find with a list gives the same rows, in the order of the list", async () => {
   const code = fc.nat(2 * ROWS).map((number) => `code-${number}`);
-  for (const [run, list] of fc.sample(fc.array(code, { maxLength: 30 }), { seed: SEED, numRuns: 100 }).entries()) {
+  for (const [run, list] of (
+    await fc.sample(fc.array(code, { maxLength: 30 }), { seed: SEED, numRuns: 100 })
+  ).entries()) {
     const codes = [...list, ...list.slice(0, 2)];
     const { rows } = await sql.query("SELECT id FROM rows WHERE code = ANY($1) ORDER BY array_position($1, code)", [
       codes,

@@ -9,7 +9,7 @@ export class ByteReader {
 
   /** The next `size` bytes in pieces; fewer only at the end of the stream. */
   async *take(size: number): AsyncGenerator<Buffer, void> {
-    for (let missing = size; missing > 0; ) {
+    for (let missing = size; missing > 0;) {
       if (this.#rest.length === 0) {
         const next = await this.#source.next();
         if (next.done) return;

@@ -113,7 +113,7 @@ export async function* piecesOf(
     const descriptor = (held ?? opened) as number;
     const now = fstatSync(descriptor).size;
     if (now < size || (now > size && !mayGrow)) throw new RefusedError(`${path} changed during the backup; try again`);
-    for (let position = offset; position < size; ) {
+    for (let position = offset; position < size;) {
       const piece = Buffer.allocUnsafe(Math.min(pieceBytes, size - position));
       const { bytesRead } = await readAt(descriptor, piece, 0, piece.length, position);
       if (bytesRead === 0) return;

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { arbitraryOf } from "@redoubt/application/test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import pg from "pg";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { z } from "zod";
@@ -93,9 +93,9 @@ describe("every change", () => {
   const WORDS = ["node-1", "https://127.0.0.1/a", "ada@example.org", "/var/a", "A".repeat(40), "127.0.0.1"];
 
   /** Starts from a generated input, and tries other values for each field that the schema still refuses. */
-  function validInput(schema: z.ZodType): unknown {
+  async function validInput(schema: z.ZodType): Promise<unknown> {
     const json = z.toJSONSchema(schema, { io: "input", unrepresentable: "any" });
-    for (const sample of fc.sample(arbitraryOf(JSON.parse(JSON.stringify(json))), { seed: 1, numRuns: 100 })) {
+    for (const sample of await fc.sample(arbitraryOf(JSON.parse(JSON.stringify(json))), { seed: 1, numRuns: 100 })) {
       const whole = { input: JSON.parse(JSON.stringify(sample ?? null)) as unknown };
       for (const word of [...WORDS, undefined, undefined]) {
         const { error } = schema.safeParse(whole.input);
@@ -120,7 +120,7 @@ describe("every change", () => {
     _def.middlewares.splice(-1, 1, effect);
     onTestFinished(() => void _def.middlewares.splice(-1, 1, own));
     const [role] = permissions[_def.meta.permission];
-    const [key, call] = [randomUUID(), { path, role, input: validInput(_def.inputs[0] as z.ZodType) }];
+    const [key, call] = [randomUUID(), { path, role, input: await validInput(_def.inputs[0] as z.ZodType) }];
     const [first, second] = [await send(key, call), await send(key, call)];
     expect(effect).toHaveBeenCalledTimes(1);
     expect(recorded.audited).toHaveLength(1);

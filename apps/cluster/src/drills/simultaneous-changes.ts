@@ -39,7 +39,7 @@ async function wantReplicas({ channel }: Stage, count: number): Promise<void> {
 
 /** The timeout applies to each process, not to all of them together. */
 async function awaitNewProcesses({ channel }: Stage, before: readonly DrillServer[]): Promise<void> {
-  for (let left = before; left.length > 0; ) {
+  for (let left = before; left.length > 0;) {
     const fewer = await until(STEP_LIMIT_MS, async () => {
       const status = await channel.status();
       const old = left.filter(({ name, pid }) => [null, pid].includes(findServer(status, name)?.pid ?? null));

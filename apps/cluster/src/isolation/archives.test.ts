@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { ARCHIVES_MAX, writeDescription, listArchives, freeSpace, surplus } from "./archives.ts";
@@ -23,8 +23,8 @@ const archiveOf = (number: number, bytes = 10): IsolationArchive => ({
   failure: null,
 });
 
-it("removes the oldest archives, and no more than it has to", () => {
-  fc.assert(
+it("removes the oldest archives, and no more than it has to", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.nat(100), { maxLength: 15 }),
       fc.nat(100),

@@ -148,7 +148,7 @@ async function* readParts(pid: number, headers: Buffer, parts: readonly Part[]):
 /** Unreadable pages are returned as zeros. */
 async function readPiece(memory: FileHandle, from: number, length: number): Promise<Buffer> {
   const piece = Buffer.alloc(length);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const read = await memory.read(piece, at, length - at, from + at).catch(() => ({ bytesRead: 0 }));
     at += read.bytesRead > 0 ? read.bytesRead : PAGE - (at % PAGE);
   }

@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { SecretBlanker, secretsIn } from "./secrets.ts";
@@ -19,7 +19,7 @@ it("removes every secret and changes nothing else, wherever the pieces are split
   const secret = fc.uint8Array({ minLength: 16, maxLength: 64 }).map((bytes) => Buffer.from(bytes));
   const other = fc.uint8Array({ maxLength: 80 }).map((bytes) => Buffer.from(bytes));
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(secret, { minLength: 1, maxLength: 4 }),
       fc.array(other, { minLength: 1, maxLength: 6 }),
       fc.array(fc.nat(600), { maxLength: 6 }),

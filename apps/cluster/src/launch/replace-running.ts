@@ -51,7 +51,7 @@ async function until(replacement: Replacement, missing: () => Promise<string | u
   const startedAt = performance.now();
   let reportedAt = startedAt;
   let polledAt = startedAt;
-  for (let used = 0; ; ) {
+  for (let used = 0; ;) {
     interrupted.throwIfAborted();
     const lack = await missing();
     if (lack === undefined) return;

@@ -1,7 +1,5 @@
 /** Node flags that let a script read these folders and nothing else: no other file, no child process, and optionally threads. */
 export function nodePermissionFlags(folders: readonly string[], threads = false): string[] {
-  const major = Number(process.versions.node.split(".")[0]);
-  const permission = major >= 23 ? "--permission" : "--experimental-permission";
   const readable = folders.map((folder) => `--allow-fs-read=${folder}/*`);
-  return [permission, ...readable, ...(threads ? ["--allow-worker"] : []), "--no-warnings"];
+  return ["--permission", ...readable, ...(threads ? ["--allow-worker"] : []), "--no-warnings"];
 }

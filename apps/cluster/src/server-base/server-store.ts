@@ -51,7 +51,7 @@ export async function openServerStore(
 
 /** The engine must be reopened after a failed write. Until that can succeed, the server goes on serving reads. */
 async function restartWithSpace({ log }: ServerProcess, store: DiskStore, neededBytes: number): Promise<void> {
-  for (let leftMs = randomInt(RESTART_SPREAD_MS); leftMs >= 0 && store.load < UNWRITABLE_LOAD_MAX; ) {
+  for (let leftMs = randomInt(RESTART_SPREAD_MS); leftMs >= 0 && store.load < UNWRITABLE_LOAD_MAX;) {
     await pause(RETRY_MS, undefined, { ref: false });
     const disk = tryOr(() => statfsSync(store.directory), undefined);
     if (!disk || disk.bavail * disk.bsize >= neededBytes) leftMs -= RETRY_MS;

@@ -83,15 +83,3 @@ function describe(error: unknown): string {
     return "an error that cannot be printed";
   }
 }
-
-/**
- * Node.js 20 has no `navigator`. Libraries then detect their environment in ways that load Node's whole HTTP client,
- * which adds a tenth to the startup time of every process with a database.
- */
-export function nameEnvironment(): void {
-  if (!("navigator" in globalThis))
-    Object.defineProperty(globalThis, "navigator", {
-      value: { userAgent: `Node.js/${process.versions.node.split(".", 1)[0]}` },
-      configurable: true,
-    });
-}

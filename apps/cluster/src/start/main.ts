@@ -5,12 +5,11 @@
  */
 import assert from "node:assert";
 import { dirname, join } from "node:path";
-import { keepCode, loadBundle, nameEnvironment } from "./load-bundle.ts";
+import { keepCode, loadBundle } from "./load-bundle.ts";
 import { runProgram } from "./run-program.ts";
 
 const [, self = "", component = "", flag] = process.argv;
 const file = join(dirname(self), `${component}.cjs`);
-nameEnvironment();
 if (flag === "--keep-code") keepCode(file);
 else if (flag === "--check-code") assert(loadBundle(file).isFromCache, `V8 rejects the code cache of ${component}`);
 else runProgram(file);

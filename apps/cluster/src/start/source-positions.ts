@@ -22,7 +22,7 @@ export interface SourcePosition {
 type Mark = readonly [offset: number, source: number, line: number, column: number, hasSource: boolean];
 
 export class SourcePositions {
-  readonly #sources: readonly string[];
+  readonly #sources: SourceMapPayload["sources"];
   readonly #mappings: string;
   readonly #marks: Mark[] = [[0, 0, 0, 0, false]];
 
@@ -38,7 +38,7 @@ export class SourcePositions {
     const found = this.#advance(marks[index] as Mark, generatedLine % LINES_PER_MARK, generatedColumn);
     const [, sourceIndex, line, column, hasSource] = found;
     const source = this.#sources[sourceIndex];
-    return source !== undefined && hasSource ? { source, line, column } : undefined;
+    return source && hasSource ? { source, line, column } : undefined;
   }
 
   /** From the start of a line, passes this many lines and then the mappings up to `lastColumn`. */

@@ -4,6 +4,7 @@
  * the thread and its limits.
  */
 import { realpathSync } from "node:fs";
+import { inspect } from "node:util";
 import { Worker } from "node:worker_threads";
 import {
   type AcceptanceOutcome,
@@ -176,7 +177,9 @@ class AcceptanceThread implements AcceptanceWorker {
       } else this.#report(message);
       this.#handOver();
     });
-    thread.on("error", (error) => this.#died(thread, `the acceptance test crashed: ${error.message}`));
+    thread.on("error", (error) =>
+      this.#died(thread, `the acceptance test crashed: ${error instanceof Error ? error.message : inspect(error)}`),
+    );
     thread.on("exit", () => this.#died(thread, "the acceptance test's thread exited"));
   }
 

@@ -1,6 +1,6 @@
 /**
- * The address space that V8 reserves for compiled code. From Node.js 24 on, the full 512 MB is mapped writable at
- * startup, and the kernel counts it as process data although it is almost empty.
+ * The address space that V8 reserves for compiled code. The full 512 MB is mapped writable at startup, and
+ * the kernel counts it as process data although it is almost empty.
  */
 import { readFileSync } from "node:fs";
 

@@ -18,8 +18,6 @@ import { isFilteredArchitecture, workerFilter } from "./seccomp/filter.ts";
 import { Bundles } from "./testing.ts";
 
 const NONE = "/nonexistent";
-/** From Node.js 25 on, the permission model denies the network before the kernel is asked. */
-const isNetworkPermission = process.allowedNodeEnvironmentFlags.has("--allow-net");
 /** The strongest first; machines without bubblewrap or namespaces have fewer different ones. */
 const sandboxes = new Map<string, Sandbox>();
 for (const programs of [
@@ -50,6 +48,18 @@ afterAll(() => {
 });
 
 type Ending = { readonly body: unknown } | { readonly failed: string; readonly detail: string };
+
+/** As if the permission model had a hole, so that only the kernel denies the network. */
+const withNetworkPermission = (sandbox: Sandbox): Sandbox => ({
+  ...sandbox,
+  command(program) {
+    const made = sandbox.command(program);
+    return {
+      ...made,
+      arguments: made.arguments.flatMap((word) => (word === "--permission" ? [word, "--allow-net"] : word)),
+    };
+  },
+});
 
 function poolIn(sandbox: Sandbox) {
   const attempts: WorkerAttempt[] = [];
@@ -235,6 +245,12 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
     expect(attempts).toEqual([]);
   });
 
+  test("standard input is empty, although the shell's frames arrive on its descriptor", async () => {
+    const { run } = poolIn(sandbox);
+    expect(await run('return (await load("node:process")).stdin.toArray();')).toEqual({ body: [] });
+    expect(await run("return 1;")).toEqual({ body: 1 });
+  });
+
   test("threads end with the execution that started them", async () => {
     const { pool, run } = poolIn(sandbox);
     await run("return 0;");
@@ -269,28 +285,30 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
       command,
       arguments: line,
       input,
-    } = sandbox.command({
+    } = withNetworkPermission(sandbox).command({
       folders: [folder],
       script,
       arguments: words,
       memoryMegabytes: 128,
     });
-    const allowed = line.flatMap((word) => (word === script && isNetworkPermission ? ["--allow-net", word] : [word]));
-    const { stdout, status } = spawnSync(command, allowed, { env: {}, encoding: "utf8", ...(input && { input }) });
+    const { stdout, status } = spawnSync(command, line, { env: {}, encoding: "utf8", ...(input && { input }) });
     server.close();
     const { networkNamespace, processNamespace, seccomp } = sandbox.inForce;
     if (seccomp) expect([status, stdout]).toEqual([159, ""]);
     else expect(JSON.parse(stdout)).toEqual({ signal: !processNamespace, network: !networkNamespace });
   });
 
-  test("code that bypasses the hooks hits the seccomp filter, if there is one, and is reported", async () => {
+  const LISTEN = '(await load("node:net"))._createServerHandle("127.0.0.1", 0, 4); return "listens";';
+
+  test("code that bypasses the hooks is denied by Node.js, and is reported", async () => {
     const { run, attempts } = poolIn(sandbox);
-    const code = '(await load("node:net"))._createServerHandle("127.0.0.1", 0, 4); return "listens";';
-    const ending = await run(code);
-    if (isNetworkPermission) {
-      expect([ending, attempts]).toMatchObject([{ failed: "thrown" }, [{ act: "network", witness: "worker" }]]);
-      return;
-    }
+    expect(await run(LISTEN)).toMatchObject({ failed: "thrown" });
+    expect(attempts).toMatchObject([{ act: "network", witness: "worker" }]);
+  });
+
+  test("code that also gets past Node.js hits the seccomp filter, if there is one, and is reported", async () => {
+    const { run, attempts } = poolIn(withNetworkPermission(sandbox));
+    const ending = await run(LISTEN);
     if (!sandbox.inForce.seccomp) {
       expect(attempts).toEqual([]);
       expect(ending).toEqual({ body: "listens" });

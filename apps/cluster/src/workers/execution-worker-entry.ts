@@ -1,7 +1,7 @@
 /**
  * The untrusted process that runs an application's handlers. It has no keys, no environment and no files except its
- * bundle and its own code, and talks to its shell over one socket on descriptor 3. sandbox.ts describes how far the kernel enforces
- * this.
+ * bundle and its own code, and reads its shell's frames from standard input and writes its own to descriptor 3. sandbox.ts
+ * describes how far the kernel enforces this.
  *
  * Many requests share its memory, so one malicious request can compromise later ones. That is why a suspect request
  * gets its own process, and why the whole server is discarded after a failed acceptance test.
@@ -9,8 +9,9 @@
  * Arguments: the bundle's folder, the name of its contract's file, the maximum bytes of a reply frame, and the maximum
  * objects that one execution may read or write.
  */
-import { readFileSync, writeSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { Socket } from "node:net";
+import { Readable } from "node:stream";
 import { pathToFileURL } from "node:url";
 import type { ContractJson, OperationRun } from "@redoubt/application/internal";
 import {
@@ -59,7 +60,9 @@ function takeWatch(): WorkerWatch {
 
 const running = new Map<string, RunningExecution>();
 const contract = JSON.parse(readFileSync(`${directory}/${contractFile}`, "utf8")) as ContractJson;
-const shell = new Socket({ fd: SHELL_DESCRIPTOR });
+// The permission model lets no other descriptor become a socket, unless it also allows the network.
+const shell = new Socket({ fd: 0, writable: false });
+Object.defineProperty(process, "stdin", { value: Readable.from([]), enumerable: true, configurable: true });
 const places = new SourcePlaces(directory);
 watch.listen((attempt) =>
   sendAtOnce({ kind: "attempt", ...attempt, target: masked(attempt.target, running.get(attempt.execution ?? "")) }),
@@ -88,19 +91,18 @@ function send(frame: WorkerFrame): void {
   sendLine(JSON.stringify(frame));
 }
 
-/**
- * Sends immediately, because the process may die before the next batch, but never in the middle of a partly written
- * frame.
- */
-function sendAtOnce(frame: WorkerFrame): void {
-  const line = Buffer.from(`${JSON.stringify(frame)}\n`);
-  let written = 0;
+/** Blocks while the socket's buffer is full. The shell always reads, so a failure means that it is gone. */
+function write(lines: readonly string[]): void {
   try {
-    if (shell.writableLength === 0) written = writeSync(SHELL_DESCRIPTOR, line);
+    writeFileSync(SHELL_DESCRIPTOR, `${lines.join("\n")}\n`);
   } catch {
-    // The socket's buffer is full, so the frame is queued with the rest.
+    process.exit(0);
   }
-  if (written < line.length) shell.write(line.subarray(written));
+}
+
+/** Sends immediately, because the process may die before the next batch. */
+function sendAtOnce(frame: WorkerFrame): void {
+  write([JSON.stringify(frame)]);
 }
 
 /** All messages of one turn of the event loop are sent in one write. */
@@ -109,7 +111,7 @@ function sendLine(line: string): void {
     setImmediate(() => {
       const lines = outgoing;
       outgoing = [];
-      shell.write(`${lines.join("\n")}\n`);
+      write(lines);
     });
   outgoing.push(line);
 }

@@ -49,7 +49,9 @@ export interface ExecutionWorker {
   end(): Promise<void>;
 }
 
+/** For the frames of the worker. Those of the shell go to its standard input. */
 const SHELL_DESCRIPTOR = 3;
+const FILTER_DESCRIPTOR = 5;
 /** Allowance for the field names and quotes that a line holds besides the limited output. */
 const LINE_OVERHEAD_BYTES = 4096;
 /** How long to wait for a worker's exit event after its socket closes. */
@@ -78,12 +80,15 @@ function spawnSandboxed(options: ExecutionWorkerOptions): SandboxedProcess {
   };
   const cache = codeCacheOf(options.application, options.sandbox, script);
   const given = cache ? { ...script, script: script.preload, arguments: [...script.arguments, READ_CACHE] } : script;
-  const { command, arguments: words, input } = options.sandbox.command(given);
-  const stdin = input ? "pipe" : "ignore";
+  const {
+    command,
+    arguments: words,
+    input,
+  } = options.sandbox.command({ ...given, filterDescriptor: FILTER_DESCRIPTOR });
   const child = spawn(command, words, {
     cwd: directory,
     env: APPLICATION_ENVIRONMENT,
-    stdio: [stdin, "ignore", "pipe", "pipe", cache ? "pipe" : "ignore"],
+    stdio: ["pipe", "ignore", "pipe", "pipe", cache ? "pipe" : "ignore", input ? "pipe" : "ignore"],
     detached: true,
   });
   const group = options.sandbox.group(options.memoryMegabytes);
@@ -92,7 +97,7 @@ function spawnSandboxed(options: ExecutionWorkerOptions): SandboxedProcess {
   child.once("exit", () => priority.exited());
   // A process that failed to start reads nothing; its exit is reported separately.
   child.stdin?.on("error", () => {});
-  child.stdin?.end(input);
+  if (input) (child.stdio.at(FILTER_DESCRIPTOR) as Socket).on("error", () => {}).end(input);
   if (cache) (child.stdio[CACHE_DESCRIPTOR] as Socket).on("error", () => {}).end(cache);
   return { child, group, priority };
 }
@@ -107,7 +112,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
   const startError = watchErrorOutput(child, () => !isReady);
 
   const flush = (): void => {
-    if (live && outgoing.length > 0) socket.write(`${outgoing.join("\n")}\n`);
+    if (live && outgoing.length > 0) child.stdin?.write(`${outgoing.join("\n")}\n`);
     outgoing = [];
   };
 
@@ -230,7 +235,7 @@ function endInnermost(child: ChildProcess): void {
 
 /** The last process in a chain of only children, which the sandbox waits for. Falls back to the first if unknown. */
 function innermost(pid: number): number {
-  for (let current = pid; ; ) {
+  for (let current = pid; ;) {
     const children = childrenOf(current);
     const [only] = children;
     if (only === undefined || children.length > 1) return current;

@@ -1,8 +1,8 @@
 /**
  * Confines a worker process in layers (ADR 0015). Node's permission model and an empty environment always apply. Around
  * them goes bubblewrap with a seccomp filter, or else plain namespaces, plus resource limits if prlimit is installed.
- * The available layers are probed once and shown to administrators. The permission model alone blocks neither the
- * network nor a native exploit.
+ * The available layers are probed once and shown to administrators. The permission model alone does not stop a
+ * native exploit.
  */
 import { existsSync, realpathSync } from "node:fs";
 import { workerHeapFlags } from "../engine-flags.ts";
@@ -36,7 +36,7 @@ export interface SandboxInForce {
 export interface SandboxedCommand {
   readonly command: string;
   readonly arguments: readonly string[];
-  /** The seccomp program. Write it to standard input and close that; it is read before anything runs. */
+  /** The seccomp program. Write it to `filterDescriptor` and close that; it is read before anything runs. */
   readonly input?: Uint8Array;
 }
 
@@ -50,6 +50,8 @@ export interface SandboxedScript {
   readonly preload?: string;
   /** It may start threads, each confined as the process is. */
   readonly threads?: boolean;
+  /** The descriptor from which bubblewrap reads the seccomp program; standard input by default. */
+  readonly filterDescriptor?: number;
 }
 
 export interface Sandbox {
@@ -84,8 +86,6 @@ const BYTES_PER_MEGABYTE = 1024 * 1024;
 const DATA_MEGABYTES = 256;
 /** A worker's thread limit: about a dozen of Node's own, plus the application's. */
 const TASKS_MAX = 64;
-/** Descriptor from which bubblewrap reads the filter. */
-const FILTER_DESCRIPTOR = "0";
 
 let detected: Sandbox | undefined;
 
@@ -139,10 +139,10 @@ function probeBubblewrap({ bubblewrap, prlimit }: SandboxPrograms, groups: strin
   const candidates = filters.flatMap((input) => limitChoices.map((hasLimits) => ({ input, hasLimits })));
   let cause: string | undefined;
   for (const { input, hasLimits } of candidates) {
-    const wrapping = (readable: readonly string[]): Wrapping => ({
+    const wrapping = (readable: readonly string[], filterDescriptor = 0): Wrapping => ({
       outer: [
         ...[bubblewrap, ...bubblewrapArguments([...readable, ...(hasLimits ? [prlimit] : [])])],
-        ...(input ? ["--seccomp", FILTER_DESCRIPTOR] : []),
+        ...(input ? ["--seccomp", String(filterDescriptor)] : []),
         "--",
       ],
       ...(input && { input }),
@@ -164,7 +164,7 @@ function probeBubblewrap({ bubblewrap, prlimit }: SandboxPrograms, groups: strin
       permissionModel: true,
       controlGroup: groups !== null,
     } as const;
-    return sandboxOf(inForce, (script) => wrapping(script.folders), limits, groups, cause);
+    return sandboxOf(inForce, (script) => wrapping(script.folders, script.filterDescriptor), limits, groups, cause);
   }
   return withAppArmorHint(cause ?? "");
 }
@@ -265,7 +265,7 @@ export function bubblewrapArguments(readable: readonly string[]): string[] {
     ...libraries.flatMap((path) => ["--ro-bind-try", path, path]),
     ...["--proc", "/proc", "--dev", "/dev"],
     ...[...files].flatMap((path) => ["--ro-bind", realpathSync(path), path]),
-    // Node.js 26 lets a thread read everything below the working directory.
+    // Node.js lets a thread read everything below the working directory.
     ...["--dir", "/empty", "--chdir", "/empty"],
     // Existing mounts keep their mode; folders created as mount points become read-only.
     ...["--remount-ro", "/"],

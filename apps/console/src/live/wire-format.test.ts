@@ -1,6 +1,6 @@
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import type { inferRouterInputs, inferRouterOutputs } from "@trpc/server";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import superjson from "superjson";
 import { expect, expectTypeOf, test } from "vitest";
 import { wireFormat } from "./wire-format.ts";
@@ -12,12 +12,12 @@ const given = fc.object({
   maxDepth: 3,
 });
 
-test("reads what superjson writes, and the other way round", () => {
+test("reads what superjson writes, and the other way round", async () => {
   const check = (value: object) => {
     expect(wireFormat.deserialize(sent(superjson.serialize(value)))).toStrictEqual(value);
     expect(superjson.deserialize(sent(wireFormat.serialize(value)))).toEqual(sent(value));
   };
-  fc.assert(fc.property(given, check), { seed: 16, numRuns: 500 });
+  await fc.assert(fc.property(given, check), { seed: 16, numRuns: 500 });
   expect(wireFormat.deserialize(sent(superjson.serialize(undefined)))).toBeUndefined();
   expect(superjson.deserialize(sent(wireFormat.serialize(undefined)))).toBeUndefined();
 });

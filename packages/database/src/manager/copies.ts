@@ -34,7 +34,7 @@ export class CopyRepository extends Repository {
   }
 
   async *#payloads(where: Prisma.QuarantinedRequestWhereInput): AsyncGenerator<StoredPayload> {
-    for (let after: string | undefined = ""; after !== undefined; ) {
+    for (let after: string | undefined = ""; after !== undefined;) {
       const page: StoredPayload[] = await this.client.quarantinedRequest.findMany({
         where: { ...where, requestId: { gt: after }, payload: { not: new Uint8Array() } },
         select: { requestId: true, operation: true, client: true, at: true, payload: true },

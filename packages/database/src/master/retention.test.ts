@@ -168,7 +168,7 @@ describe("two masters", () => {
     );
     const previous = await previousSlotsOf(source);
     const { store: learner } = await newStore();
-    for (let after = 0n; after < 600n; ) {
+    for (let after = 0n; after < 600n;) {
       const rows = await source.slotsAfter(after, 50);
       const through = rows.at(-1)?.slot ?? 600n;
       const slots = rows.map((row) => {

@@ -97,7 +97,7 @@ async function oldestBlock(client: PrismaClient, after: bigint): Promise<BlockRo
 
 /** Reads the full rows, in the order given. */
 async function* readStored(client: PrismaClient, rows: readonly OldRow[]): AsyncGenerator<StoredSlot> {
-  for (let index = 0; index < rows.length; ) {
+  for (let index = 0; index < rows.length;) {
     const slots: bigint[] = [];
     for (let bytes = 0; index < rows.length; index++) {
       const row = rows[index] as OldRow;

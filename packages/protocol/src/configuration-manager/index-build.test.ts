@@ -6,7 +6,7 @@ test("a drop deletes every object once, in steps that each need few journal reco
   const slotOf = (object: string): number => (Number(object.slice(-5)) * 7_919) % 100;
   const steps = dropIndexes({ prefixes: ["$unique/"], progress: BUILD_START, now: () => 0 });
   const calls: (readonly string[])[] = [];
-  for (let next = steps.next(); !next.done; ) {
+  for (let next = steps.next(); !next.done;) {
     const step = next.value;
     if (step.kind === "call") calls.push(step.names);
     const page =

@@ -96,7 +96,7 @@ class Build {
   }
 
   *build(): BuildSteps {
-    for (let before = Number.POSITIVE_INFINITY; ; ) {
+    for (let before = Number.POSITIVE_INFINITY; ;) {
       const isFirst = this.#progress.since === 0;
       const changed = yield* this.#pass((yield* this.#settle()).reply.serial);
       yield* this.#settle();
@@ -193,7 +193,7 @@ class Build {
   }
 
   *#process(names: readonly string[]): BuildSteps<void> {
-    for (let next = 0; next < names.length; ) {
+    for (let next = 0; next < names.length;) {
       const startedAt = this.#plan.now();
       next += (yield* this.#call(names.slice(next, next + this.#size))).reply.done;
       if (this.#doubtful().length > 0) yield* this.#settle();

@@ -68,7 +68,7 @@ export function chooseLeaving(question: LeavingQuestion): Leaving[] {
   const { component, target, placement, down = [] } = question;
   const criteria = criteriaOf(question);
   const leaving: Leaving[] = [];
-  for (let group = placement.filter((each) => each.component === component); group.length > target; ) {
+  for (let group = placement.filter((each) => each.component === component); group.length > target;) {
     const [first, ...others] = group
       .map((placed) => ({ placed, weights: criteria.map(({ weigh }) => weigh(placed, group)) }))
       .sort((left, right) => compareInOrder(right.weights, left.weights));

@@ -159,7 +159,7 @@ export class ScriptedMaster {
     };
     const chosen: DigestedSummary[] = [];
     const all = new Map(lists.flatMap((list) => [...list]));
-    for (let progress = true; progress; ) {
+    for (let progress = true; progress;) {
       progress = false;
       for (const [digest, summary] of all) {
         const copies = lists.filter((list) => list.has(digest)).length;

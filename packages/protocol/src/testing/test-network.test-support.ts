@@ -252,7 +252,7 @@ export class TestNetwork {
 
   /** The release rule of docs/internals/protocol.md §3.4, with all members healthy. */
   #release(): void {
-    for (let progress = true; progress; ) {
+    for (let progress = true; progress;) {
       progress = false;
       for (const [key, { answer, passed }] of this.#candidates) {
         const passes = [...passed.values()].filter(Boolean).length;

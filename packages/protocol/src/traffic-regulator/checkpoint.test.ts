@@ -1,5 +1,5 @@
 import { type Digest, type LearnedSignature, LIMITS, type RequestId } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Checkpoint, DAMAGED } from "../core.ts";
 import { digestText } from "../digests.ts";
@@ -215,8 +215,8 @@ function checkpointOf(core: TrafficRegulator): Checkpoint {
 }
 
 describe("a regulator started from a checkpoint", () => {
-  test("has the same state as one that reads its whole journal, whatever the history and wherever the checkpoint", () => {
-    fc.assert(
+  test("has the same state as one that reads its whole journal, whatever the history and wherever the checkpoint", async () => {
+    await fc.assert(
       fc.property(history, fc.nat({ max: 60 }), (events, cut) => {
         const journal = events.map(([kind, number]): RegulatorRecord => EXAMPLES[kind](number));
         const checkpoint = checkpointOf(regulatorOf(journal.slice(0, cut)));

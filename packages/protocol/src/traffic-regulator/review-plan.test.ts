@@ -1,5 +1,5 @@
 import { DRILL_PRINCIPAL, type RequestId, type ReviewDecision, type ReviewEffects } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { configurationOf, type Dispatched, fails, SERVERS, Stage } from "./stage.test-support.ts";
 
@@ -161,7 +161,7 @@ const step = fc.record({
   picks: fc.array(fc.nat(20), { minLength: 1, maxLength: 3 }),
 });
 
-test("after any sequence of attacks and decisions, blocks and signatures equal the preview", () => {
+test("after any sequence of attacks and decisions, blocks and signatures equal the preview", async () => {
   const changedBy = new Set<string>();
   const property = fc.property(fc.array(step, { minLength: 10, maxLength: 25 }), (steps) => {
     const review = new Review();
@@ -193,7 +193,7 @@ test("after any sequence of attacks and decisions, blocks and signatures equal t
       if (JSON.stringify(expected) !== JSON.stringify(before)) changedBy.add(kind);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 40 });
+  await fc.assert(property, { seed: 1, numRuns: 40 });
   expect([...changedBy].sort()).toEqual(["confirm", "release", "reopen", "rerun", "unblock"]);
 }, 120_000);
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { canonicalJson, inCanonicalOrder } from "./canonical-json.ts";
 
@@ -10,10 +10,10 @@ function plain(value: unknown): string {
   return `{${fields.map(([key, item]) => `${JSON.stringify(key)}:${plain(item)}`).join(",")}}`;
 }
 
-test("the shortcuts change no text", () => {
+test("the shortcuts change no text", async () => {
   const unit = fc.constantFrom(...'ab19 "\\]\n\0\x7fé😀', "\ud800");
   const wide = fc.dictionary(fc.string({ unit }), fc.nat(), { minKeys: 14, maxKeys: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.jsonValue({ stringUnit: unit }), wide), (value) => {
       expect(canonicalJson(value)).toBe(plain(value));
       expect(JSON.stringify(inCanonicalOrder(value))).toBe(JSON.stringify(JSON.parse(plain(value))));

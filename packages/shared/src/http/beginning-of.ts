@@ -4,7 +4,7 @@
 export async function beginningOf({ body }: Response, bytesMax: number): Promise<string> {
   const reader = body?.getReader();
   const chunks: Uint8Array[] = [];
-  for (let length = 0; reader && length < bytesMax; ) {
+  for (let length = 0; reader && length < bytesMax;) {
     const { done, value } = await reader.read();
     if (done) break;
     chunks.push(value);

@@ -1,6 +1,6 @@
 /** Frames on the request path. An execution server's frame is the first attacker input that a trusted process reads. */
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { ChangeRecord, Ticket } from "../change.ts";
 import { ByteWriter } from "../encoding/bytes.ts";
@@ -176,8 +176,8 @@ describe("malformed frames", () => {
       expect(() => decodeLaidOut(frame)).toThrow(RangeError);
   });
 
-  it("of random bytes are either decoded or refused", () => {
-    fc.assert(
+  it("of random bytes are either decoded or refused", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 12 }), fc.uint8Array({ maxLength: 400 }), (tag, bytes) => {
         expectTotal(Uint8Array.of(tag, ...bytes));
       }),

@@ -134,7 +134,7 @@ export class Witness {
     const all: ApplyEffect[] = [];
     for (const row of reported) {
       const missing: ApplyEffect[] = [];
-      for (let slot = row.previous; slot > (all.at(-1)?.slot ?? 0); ) {
+      for (let slot = row.previous; slot > (all.at(-1)?.slot ?? 0);) {
         const known = this.#rows.get(slot);
         if (!known) break;
         missing.unshift(known);

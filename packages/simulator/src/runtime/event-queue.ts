@@ -39,7 +39,7 @@ export class EventQueue<Event> {
 
   #sink(): void {
     const size = this.#heap.length;
-    for (let parent = 0; ; ) {
+    for (let parent = 0; ;) {
       const left = parent * 2 + 1;
       if (left >= size) return;
       const right = left + 1;

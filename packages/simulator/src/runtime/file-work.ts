@@ -89,7 +89,7 @@ export class FileWork {
     if (job.kind === "rewrite") disk.shelf.remove((file) => isUndecidedFile(file, job.snapshot));
     const steps = runErasureJob(this.#hasher, job, disk.firstRecord);
     const goOn = (): Input | undefined => {
-      for (let read: Stretch | Uint8Array | undefined; this.#token === token; ) {
+      for (let read: Stretch | Uint8Array | undefined; this.#token === token;) {
         const { done, value } = steps.next(read);
         if (done) return crashesAt("erasure:end") ? undefined : { kind: "erasureEnded", token, result: value };
         if (value.kind === "records") read = this.#records.stretch(value.from, job.through);

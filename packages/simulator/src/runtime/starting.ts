@@ -30,7 +30,7 @@ export function* startInputs(
     const restore = { kind: "restore", checkpoint: checkpoint.parts, through: checkpoint.through };
     yield restore;
   }
-  for (let first = checkpoint?.through ?? disk.shelf.base?.from ?? 0; first < disk.records.length; ) {
+  for (let first = checkpoint?.through ?? disk.shelf.base?.from ?? 0; first < disk.records.length;) {
     const count = Math.min(disk.records.length - first, 1 + random.below(REPLAY_BATCH_MAX));
     const numbers = Array.from({ length: count }, (_, index) => first + index);
     const records = numbers.map((number) => (disk.isDamaged(number) ? DAMAGED : disk.current(number)));

@@ -233,7 +233,7 @@ async function test(subscriptionId: string, { data, json }: CommonOptions): Prom
   const delivery = await administer(data, async ({ subscriptions }) => {
     let latest: Delivery = await subscriptions.testSend.mutate({ subscriptionId });
     const { deliveryId } = latest;
-    for (const limit = performance.now() + TEST_LIMIT_MS; latest.state === "queued" && performance.now() < limit; ) {
+    for (const limit = performance.now() + TEST_LIMIT_MS; latest.state === "queued" && performance.now() < limit;) {
       await setTimeout(POLL_MS);
       const recent = await subscriptions.deliveries.query({ limit: DELIVERIES_SEARCHED });
       latest = recent.find((each) => each.deliveryId === deliveryId) ?? latest;

@@ -40,10 +40,9 @@ export function registerAppAttack(app: Command): void {
 
 /** An attack runs much code briefly. With V8's defaults, a third of its CPU time goes into background threads. */
 function tuneEngine(): void {
-  const major = Number.parseInt(process.versions.node, 10);
   // V8 complains about a flag that it no longer has.
-  if (major <= 24) setFlagsFromString("--no-turbo-inlining --no-parallel-scavenge");
-  if (major === 20) setFlagsFromString("--interrupt-budget=600000");
+  if (Number.parseInt(process.versions.node, 10) <= 26)
+    setFlagsFromString("--no-turbo-inlining --no-parallel-scavenge");
 }
 
 async function attackApplication(folder: string, { seed, cases, mutants, json }: AttackCommandOptions): Promise<void> {

@@ -67,7 +67,7 @@ async function awaitServers(config: Administration["config"], first: Overview, l
   let overview = first;
   const startedAt = performance.now();
   if (isUnderWay(first)) note(`saved; waiting for ${first.pending.map(({ server }) => server).join(", ")}`);
-  for (let answeredAt = startedAt; isUnderWay(overview) && performance.now() - startedAt < limitMs; ) {
+  for (let answeredAt = startedAt; isUnderWay(overview) && performance.now() - startedAt < limitMs;) {
     await pause(POLL_MS);
     try {
       overview = await config.show.query();

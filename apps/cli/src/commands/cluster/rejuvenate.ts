@@ -53,7 +53,7 @@ async function rejuvenate(servers: string[], { data, json, reason, list, wait }:
 
 /** Surge replicas are removed last. */
 async function endOfRound(administration: Administration) {
-  for (const limit = performance.now() + ROUND_LIMIT_MS; ; ) {
+  for (const limit = performance.now() + ROUND_LIMIT_MS; ;) {
     const round = await administration.servers.round.query().catch(() => null);
     if (round?.endedAt || performance.now() > limit) return round;
     await pause(POLL_MS);

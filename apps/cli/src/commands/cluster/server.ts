@@ -100,7 +100,7 @@ async function waitFor(
   isDone: (server: ServerStatus) => boolean,
 ): Promise<void> {
   const progress = watchProgress(administration);
-  for (let limit = performance.now() + DONE_LIMIT_MS; ; ) {
+  for (let limit = performance.now() + DONE_LIMIT_MS; ;) {
     const { nodes } = await administration.cluster.status.query();
     const server = nodes.flatMap(({ servers }) => servers).find((each) => each.name === name);
     if (server && isDone(server)) return;

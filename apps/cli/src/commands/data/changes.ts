@@ -44,7 +44,7 @@ async function printChanges({ history }: Administration, options: ChangesOptions
     );
   let feed: string | undefined = opened.feed;
   let cursor = options.cursor ?? opened.start;
-  for (let isFailing = false; ; ) {
+  for (let isFailing = false; ;) {
     try {
       feed ??= (await open()).feed;
       const page = await history.feed.query({ feed, cursor });

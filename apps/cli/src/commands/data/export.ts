@@ -118,7 +118,7 @@ async function append(
   try {
     let count = 0;
     let unwritten = start;
-    for (let after: string | null = ""; after !== null; ) {
+    for (let after: string | null = ""; after !== null;) {
       const asked: ReturnType<typeof data.exportPage.query> = data.exportPage.query({ id, type, after });
       const [page] = await Promise.all([asked, file.appendFile(unwritten)]);
       unwritten = page.text;

@@ -76,7 +76,7 @@ async function run(administration: Administration, { type, rebuild, reason, json
 
 async function verify({ data }: Administration, types: string[] | undefined) {
   const { id, cursor: first } = await data.verify.mutate({ types });
-  for (let shownAt = performance.now(); ; ) {
+  for (let shownAt = performance.now(); ;) {
     const { progress, indexes, cursor = first } = await data.verifyStep.query({ id });
     if (indexes) return { cursor, indexes };
     if (performance.now() < shownAt + PROGRESS_MS) continue;

@@ -137,7 +137,7 @@ async function run(options: RunOptions): Promise<void> {
 async function exportList({ data }: CommonOptions): Promise<void> {
   await administer(data, async ({ erasures }) => {
     const exported: object[] = [];
-    for (let after: string | undefined, isLast = false; !isLast; ) {
+    for (let after: string | undefined, isLast = false; !isLast;) {
       const page = await erasures.list.query({ after, limit: PAGE });
       for (const { id, state, finishedAt } of page)
         if (state === "done" || state === "running")

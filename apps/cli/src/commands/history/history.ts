@@ -56,7 +56,7 @@ async function search({ history }: Administration, options: SearchOptions): Prom
   const { limit } = options;
   const filter = filterOf(options);
   const changes: Found["changes"] = [];
-  for (let { after } = options; ; ) {
+  for (let { after } = options; ;) {
     const page = await history.search.query({ filter, after, limit: Math.min(PAGE_MAX, limit - changes.length) });
     changes.push(...page.changes);
     if (page.next === null || changes.length === limit) return { ...page, changes };

@@ -64,7 +64,7 @@ async function isolate(
 /** Waits until the archive exists and the server is up again. */
 async function awaitArchive(administration: Administration, server: string, archiveId: string): Promise<Archive> {
   const progress = watchProgress(administration);
-  for (let limit = performance.now() + BACK_LIMIT_MS; performance.now() < limit; ) {
+  for (let limit = performance.now() + BACK_LIMIT_MS; performance.now() < limit;) {
     const [{ archives, underWay }, { nodes }] = await Promise.all([
       administration.isolation.show.query(),
       administration.cluster.status.query(),

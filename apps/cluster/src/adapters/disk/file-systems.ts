@@ -45,7 +45,9 @@ export function tryWrite(write: () => void): boolean {
     write();
     return true;
   } catch (error) {
-    if (faultOf(error) === null) throw error;
+    // `rmSync` gives most errors of a disk no code.
+    const { syscall, code } = error as NodeJS.ErrnoException;
+    if (faultOf(error) === null && !(syscall === "rm" && code === "")) throw error;
     return false;
   }
 }

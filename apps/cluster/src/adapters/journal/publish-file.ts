@@ -38,7 +38,7 @@ async function* inPieces(sources: Pieces): AsyncGenerator<Uint8Array> {
   const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
   let used = 0;
   for await (const bytes of sources) {
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const taken = bytes.subarray(from, from + PIECE_BYTES - used);
       piece.set(taken, used);
       used += taken.length;

@@ -91,7 +91,7 @@ export class SnapshotFolder {
   async write(slot: number, offset: number, bytes: Uint8Array): Promise<void> {
     const file = await open(this.#pathOf(slot), constants.O_WRONLY | constants.O_CREAT, 0o600);
     try {
-      for (let at = 0; at < bytes.length; )
+      for (let at = 0; at < bytes.length;)
         at += (await file.write(bytes, at, bytes.length - at, offset + at)).bytesWritten;
     } finally {
       await file.close();

@@ -11,7 +11,7 @@ function encode(frame: Uint8Array): Buffer {
 function decode(pieces: Iterable<Buffer>, frameBytesMax = 1_000_000) {
   const frames: Buffer[] = [];
   const decoder = new FrameDecoder(frameBytesMax, (frame) => frames.push(Buffer.from(frame)));
-  for (const piece of pieces) for (let at = 0; at < piece.length; ) at = decoder.read(piece, at);
+  for (const piece of pieces) for (let at = 0; at < piece.length;) at = decoder.read(piece, at);
   return { frames, violation: decoder.violation };
 }
 
@@ -27,7 +27,7 @@ describe("FrameDecoder", () => {
       const pieceBytesMax = [1, 3, 16, 1_000, 70_000, 1_000_000][below(6)] as number;
       const pieces: Buffer[] = [];
       if (pieceBytesMax < 16 && stream.length > 20_000) continue;
-      for (let at = 0; at < stream.length; ) {
+      for (let at = 0; at < stream.length;) {
         const next = Math.min(stream.length, at + 1 + below(pieceBytesMax));
         pieces.push(stream.subarray(at, next));
         at = next;

@@ -177,7 +177,7 @@ describe("an orphan", () => {
       const { port } = await startPostgres({ dataDirectory: ${JSON.stringify(dataDirectory)}, port: 0, databases: [] });
       console.log(port);
       setInterval(() => undefined, 1000);`;
-    const parameters = ["--import", "tsx", "--input-type=module", "--eval", owner];
+    const parameters = ["--input-type=module", "--eval", owner];
     const child = spawn(process.execPath, parameters, { stdio: ["ignore", "pipe", "inherit"] });
     const [line] = (await once(createInterface({ input: child.stdout }), "line")) as [string];
     child.kill("SIGKILL");

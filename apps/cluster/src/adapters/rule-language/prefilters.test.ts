@@ -1,5 +1,5 @@
 import { RuleIndex, RuleScope } from "@redoubt/protocol";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compileExpression } from "./index.ts";
 
@@ -61,7 +61,7 @@ const list = fc.oneof(value, fc.array(fc.dictionary(fc.constantFrom("a", "b"), v
 const inputs = fc.record({ a: value, b: value, c: value, list }, { requiredKeys: [] });
 const addresses = fc.constantFrom("192.0.2.77", "198.18.2.1", "198.18.4.0", "2001:db8:1:2::/64", "2001:db9::/64", "");
 
-test("a rule that the index leaves out is false and has no error", () => {
+test("a rule that the index leaves out is false and has no error", async () => {
   const simple = [...FILTERED, ...UNFILTERED];
   const pairs = simple.flatMap((one, index) =>
     [1, 7].flatMap((step) => ["&&", "||"].map((op) => `(${one}) ${op} (${simple[(index + step) % simple.length]})`)),
@@ -71,7 +71,7 @@ test("a rule that the index leaves out is false and has no error", () => {
   const indexes = [rules, ...rules.map((rule) => [rule])].map(
     (some) => new RuleIndex(some, ({ prefilters }) => prefilters),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, addresses, (input, address) => {
       const missed = indexes.flatMap((index) => {
         const candidates = new Set(index.candidates(scopeOf(input, address)));

@@ -124,7 +124,7 @@ class S3Storage implements ObjectStorage {
     const pages: ObjectVersion[][] = [];
     // SeaweedFS calls an object from before versioning the latest even after it was deleted or overwritten.
     const deleted = new Set<string | undefined>();
-    for (let from = {}; ; ) {
+    for (let from = {}; ;) {
       const page = await this.#client.listObjectVersions({ Bucket, Prefix, Delimiter: "/", ...from });
       if (pages.push(page.Versions ?? []) > S3_PAGES_MAX) throw new Error("there are too many; name one of them");
       for (const { Key, IsLatest } of page.DeleteMarkers ?? []) if (IsLatest) deleted.add(Key);

@@ -49,7 +49,7 @@ test("an exited process has no CPU time, and other kernel files may be missing",
 test("the kernel reports this process's CPU time", () => {
   const reader = new ProcessorReader();
   const before = reader.read(process.pid);
-  for (const end = process.cpuUsage().user + 60_000; process.cpuUsage().user < end; );
+  for (const end = process.cpuUsage().user + 60_000; process.cpuUsage().user < end;);
   const after = reader.read(process.pid);
   expect((after?.usedMs ?? 0) - (before?.usedMs ?? 0)).toBeGreaterThanOrEqual(40);
   // This may be another thread than the first one.

@@ -55,7 +55,7 @@ export function freeze(record: ProcessRecord): boolean {
 export function freezeFamily(record: ProcessRecord): void {
   freeze(record);
   const frozen = new Set([record.pid]);
-  for (let found = true; found && isAlive(record); ) {
+  for (let found = true; found && isAlive(record);) {
     const others = [...processFamily(record.pid), ...enclosedProcesses(record)].filter((pid) => !frozen.has(pid));
     found = others.length > 0;
     for (const pid of others) {

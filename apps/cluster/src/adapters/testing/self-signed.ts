@@ -1,6 +1,6 @@
 /** A self-signed certificate for a test's database server or client, which is its own authority. */
 import "reflect-metadata";
-import { KeyObject, webcrypto } from "node:crypto";
+import { KeyObject } from "node:crypto";
 import * as x509 from "@peculiar/x509";
 
 export interface SelfSigned {
@@ -11,7 +11,7 @@ export interface SelfSigned {
 /** The name is the common name, and there are no alternative names, as in PostgreSQL's manual. */
 export async function selfSigned(name: string): Promise<SelfSigned> {
   const signingAlgorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
-  const keys = await webcrypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);
+  const keys = await crypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name: `CN=${name}`,
     notBefore: new Date(Date.now() - 60_000),

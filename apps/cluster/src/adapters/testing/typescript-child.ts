@@ -5,15 +5,10 @@ import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process"
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
-/** Arguments for Node that run a TypeScript file: `process.execPath` with these. */
-export function typescriptArguments(file: URL, ...rest: string[]): string[] {
-  return ["--import", import.meta.resolve("tsx"), fileURLToPath(file), ...rest];
-}
-
 /** Starts the file; by default stdout is a pipe and stderr is this process's. */
 export function spawnTypescript(file: URL, rest: string[], options: SpawnOptions = {}): ChildProcess {
   const stdio = ["ignore", "pipe", "inherit"] as const;
-  return spawn(process.execPath, typescriptArguments(file, ...rest), { stdio: [...stdio], ...options });
+  return spawn(process.execPath, [fileURLToPath(file), ...rest], { stdio: [...stdio], ...options });
 }
 
 /**

@@ -16,9 +16,6 @@ export async function waitUntil(
 
 /** A promise and the function that resolves it. */
 export function deferred<Value = void>(): [Promise<Value>, (value: Value) => void] {
-  let settle: (value: Value) => void = () => undefined;
-  const promise = new Promise<Value>((resolve) => {
-    settle = resolve;
-  });
-  return [promise, settle];
+  const { promise, resolve } = Promise.withResolvers<Value>();
+  return [promise, resolve];
 }

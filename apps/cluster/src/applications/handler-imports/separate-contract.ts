@@ -23,7 +23,7 @@ export async function separateContract(folder: string): Promise<SeparatedContrac
     write: false,
     metafile: true,
     format: "esm",
-    target: "node20",
+    target: "node26",
     platform: "node",
     conditions: ["source", "import"],
     sourcemap: "inline",

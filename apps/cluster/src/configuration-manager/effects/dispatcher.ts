@@ -117,7 +117,7 @@ export class Dispatcher {
   async #readFailed(): Promise<number> {
     const { name, outbox } = this.#parts;
     let from = Number.POSITIVE_INFINITY;
-    for (let page = await outbox("$outbox-list", { name, state: "failed" }); page.failed <= FAILED_READ_MAX; ) {
+    for (let page = await outbox("$outbox-list", { name, state: "failed" }); page.failed <= FAILED_READ_MAX;) {
       for (const entry of page.entries) if (!hasUnusedKey(entry)) from = Math.min(from, entry.emittedAt);
       if (page.next === null) return from;
       page = await outbox("$outbox-list", { name, state: "failed", after: page.next });
@@ -140,7 +140,7 @@ export class Dispatcher {
   /** The earliest entries that have no attempt under way. */
   async #idleEntries(first: OutboxOutput<"$outbox-list">): Promise<OutboxOutput<"$outbox-list">["entries"]> {
     const { name, outbox } = this.#parts;
-    for (let page = first; ; ) {
+    for (let page = first; ;) {
       const entries = page.entries.filter(({ id }) => !this.loop.underWay.has(id));
       if (entries.length > 0 || page.next === null) return entries;
       page = await outbox("$outbox-list", { name, state: "pending", after: page.next });

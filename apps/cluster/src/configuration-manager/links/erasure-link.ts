@@ -63,7 +63,7 @@ export class ErasureLink {
     const isDone = ({ last }: ErasureStatusMessage): boolean => last?.id === order.id && last.isComplete;
     return this.#inTurn(async () => {
       const query = randomUUID();
-      for (let approved: Digest | undefined; ; ) {
+      for (let approved: Digest | undefined; ;) {
         const hasNews = (status: ErasureStatusMessage): boolean =>
           isDone(status) || (status.plan !== undefined && status.plan.digest !== approved);
         const status = await this.#ask({ query, order, ...(approved && { approved }) }, hasNews, signal);

@@ -57,7 +57,7 @@ export async function awaitFirstHost(
     if (tasksOf(status.actions).length === 0) return undefined;
   }
   const progress = running.watchProgress(print);
-  for (let endsAtMs = performance.now() + OTHER_HOSTS_LIMIT_MS; performance.now() < endsAtMs; ) {
+  for (let endsAtMs = performance.now() + OTHER_HOSTS_LIMIT_MS; performance.now() < endsAtMs;) {
     if (shortage(status) === undefined) break;
     await pause(POLL_MS);
     if (await progress.poll(performance.now())) endsAtMs = performance.now() + OTHER_HOSTS_LIMIT_MS;

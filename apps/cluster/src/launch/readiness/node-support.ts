@@ -1,13 +1,7 @@
 /** The sandbox relies on the permission model of Node.js, whose holes are fixed only in maintained versions. */
 
 /** From the release schedule of Node.js. */
-const END_OF_LIFE: Readonly<Record<number, string>> = {
-  20: "2026-04-30",
-  22: "2027-04-30",
-  24: "2028-04-30",
-  25: "2026-06-01",
-  26: "2029-04-30",
-};
+const END_OF_LIFE: Readonly<Record<number, string>> = { 26: "2029-04-30" };
 
 export function warnAboutNode(print: (line: string) => void, version = process.versions.node, now = Date.now()): void {
   const major = Number.parseInt(version, 10);

@@ -55,7 +55,7 @@ export async function* piecesOf(
   let piece = await read(first);
   const { size } = piece;
   if (size - first > bytesMax) throw new Error(`${name} has ${size - first} bytes, more than the limit of ${bytesMax}`);
-  for (let position = first; position < size; ) {
+  for (let position = first; position < size;) {
     if (piece.bytes.length < Math.min(PIECE_BYTES, size - position))
       throw new Error(`${name} shrank while it was read`);
     yield piece.bytes.subarray(0, size - position);

@@ -23,7 +23,7 @@ export class History {
   /** The next `count` slots; those that decided nothing are left out. */
   next(count: number): ApplyEffect[] {
     const effects: ApplyEffect[] = [];
-    for (const end = this.#slot + count; this.#slot < end; ) {
+    for (const end = this.#slot + count; this.#slot < end;) {
       this.#slot += 1;
       const slot = this.#slot;
       if (slot % 7 === 0) continue;

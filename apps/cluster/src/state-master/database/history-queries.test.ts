@@ -97,7 +97,7 @@ test("a master knows the order, the times and the versions of the past", { timeo
   while (await database.store.reduceOldest(500n, ({ payload }) => reducePayload(payload)));
   expect(await numbersAt(22, 0)).toEqual({ [RARE]: 1, "account/none": 0 });
   const order: number[] = [];
-  for (let after = 0; after < SLOTS; ) {
+  for (let after = 0; after < SLOTS;) {
     const { batches, through } = await historyOrder(sources, after);
     order.push(...batches.map(({ slot }) => slot));
     after = through;

@@ -59,7 +59,7 @@ async function slotAt(sources: HistorySources, time: number): Promise<Slot> {
     else low = middle + 1;
   }
   if (low <= applied) return low;
-  for (let after = low - 1; ; ) {
+  for (let after = low - 1; ;) {
     const { slots, through } = await slotsAfter(sources, after);
     const first = slots.find(({ at }) => at >= time);
     if (first || through <= after) return first?.slot ?? after + 1;

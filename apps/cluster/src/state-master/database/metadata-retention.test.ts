@@ -115,7 +115,7 @@ describe("a master's own database", { timeout: timeoutMs }, () => {
     const followed = await decisionsAfter(store, 0);
     const retention = retentionOf(store);
     const steps: number[] = [];
-    for (let last = -1; last !== retention.counters().reducedThrough; ) {
+    for (let last = -1; last !== retention.counters().reducedThrough;) {
       last = retention.counters().reducedThrough ?? 0;
       const { reducedRows = 0, removedRows = 0 } = retention.counters();
       await retention.step();
@@ -234,7 +234,7 @@ describe("the database of a restarted master", { timeout: timeoutMs }, () => {
   test("is not pruned again by a new process until the horizon moves", async () => {
     const store = await newStore();
     await fill(store, new History().next(300), 300);
-    for (const pruner = new HistoryPruner(); await pruner.step(store, 130); );
+    for (const pruner = new HistoryPruner(); await pruner.step(store, 130););
     const next = new HistoryPruner();
     expect([await next.step(store, 130), next.prunedThrough]).toEqual([false, 130]);
     expect(await next.step(store, 200)).toBe(true);

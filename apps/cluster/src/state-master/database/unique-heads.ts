@@ -22,7 +22,7 @@ type NamedHead = NonNullable<ReturnType<StateMaster["objectHead"]>> & { readonly
 /** In order. */
 async function* namesAfter({ core, rows }: HeadSources, prefix: string, after: string): AsyncGenerator<string[]> {
   const table = core.headPrefix;
-  for (let last = table + (after > prefix ? after : prefix); ; ) {
+  for (let last = table + (after > prefix ? after : prefix); ;) {
     const keys = await rows.keysAfter(table + prefix, last, LISTED_OBJECTS_MAX);
     if (core.headPrefix !== table) throw new Error("this master's state was replaced during the search");
     if (keys.length === 0) return;

@@ -98,7 +98,7 @@ export async function copyLater(
   if (journal.records < records || from > extent.records)
     throw new Error("the gathered journal does not fit the replica's");
   const reader = new StretchReader(realDisk, extent);
-  for (let number = from; number < extent.records; ) {
+  for (let number = from; number < extent.records;) {
     const batch = { first: journal.records, payloads: [] as Uint8Array[] };
     for (const read of (await reader.read(number)).payloads.slice(0, extent.records - number)) {
       const substitute = substituteRecord(missing, number);

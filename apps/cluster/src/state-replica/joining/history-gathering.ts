@@ -87,7 +87,7 @@ export class HistoryGathering {
 
   async #run(): Promise<void> {
     const { signal } = this.#closing;
-    for (let mayHaveFolder = true; !signal.aborted; ) {
+    for (let mayHaveFolder = true; !signal.aborted;) {
       const missing = this.#missing;
       let pauseMs = POLL_MS;
       try {

@@ -4,7 +4,6 @@ import { existsSync, readFileSync } from "node:fs";
 
 const PROBE_TIMEOUT_MS = 30_000;
 const CAUSE_LENGTH_MAX = 160;
-const SHELL_DESCRIPTOR = 3;
 const READY = "ready";
 /** 1 on Ubuntu 24.04 and later, where a program needs an AppArmor profile to use user namespaces. */
 const APPARMOR_SETTING = "/proc/sys/kernel/apparmor_restrict_unprivileged_userns";
@@ -16,7 +15,7 @@ export const PROBE_ARGUMENTS: readonly string[] = [
   `import { createHash } from "node:crypto";
    import { Socket } from "node:net";
    createHash("sha256").digest();
-   new Socket({ fd: ${SHELL_DESCRIPTOR}, readable: false }).end("${READY}");`,
+   new Socket({ fd: 1, readable: false }).end("${READY}");`,
 ];
 
 /**
@@ -29,14 +28,14 @@ export function probeFailure([command = "", ...words]: readonly string[], input?
     env: {},
     timeout: PROBE_TIMEOUT_MS,
     killSignal: "SIGKILL",
-    stdio: [input ? "pipe" : "ignore", "ignore", "pipe", "pipe"],
+    stdio: [input ? "pipe" : "ignore", "pipe", "pipe"],
     ...(input && { input }),
   });
   const { code } = (error ?? {}) as NodeJS.ErrnoException;
   if (code === "EACCES" || code === "EPERM") return `${command} may not be executed`;
   // A command that fails early does not read its input.
   if (error && code !== "EPIPE") throw new Error(`the sandbox's probe of ${command} did not finish: ${error.message}`);
-  if (status === 0 && String(output[SHELL_DESCRIPTOR]) === READY) return undefined;
+  if (status === 0 && String(output[1]) === READY) return undefined;
   return causeIn(String(output[2])) || `${command} exited with ${signal ? `signal ${signal}` : `code ${status}`}`;
 }
 

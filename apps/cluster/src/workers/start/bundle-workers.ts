@@ -4,7 +4,6 @@ import { fileURLToPath } from "node:url";
 import { type BuildOptions, build, type Plugin } from "esbuild";
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { englishZod } from "../../applications/zod-locales.ts";
-import { stableShapes } from "./stable-shapes.ts";
 import { withCacheReader, withLoader } from "./worker-loader.ts";
 import { ACCEPTANCE_WORKER, EXECUTION_WATCH, EXECUTION_WORKER, WORKERS_FOLDER } from "./worker-programs.ts";
 
@@ -26,13 +25,13 @@ async function codeOf(entry: string, format: BuildOptions["format"]): Promise<st
     bundle: true,
     write: false,
     format,
-    target: "node20",
+    target: "node26",
     platform: "node",
     conditions: isSource ? ["source"] : [],
     minifyWhitespace: true,
     lineLimit: 200,
     legalComments: "none",
-    plugins: [directBuiltins, englishZod, stableShapes],
+    plugins: [directBuiltins, englishZod],
   });
   return outputFiles[0]?.text ?? "";
 }

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ReceivedVersions, SentVersions } from "./thread-versions.ts";
 
@@ -23,12 +23,12 @@ test("versions that are used once do not displace those that the thread has", ()
   expect(use(names("hot", 50))).toEqual([]);
 });
 
-test("the thread resolves every handle to its version, and keeps no more than the limit", () => {
+test("the thread resolves every handle to its version, and keeps no more than the limit", async () => {
   const version = fc.record({
     object: fc.constantFrom("a", "b", "c", "d", "e"),
     bytes: fc.constantFrom(null, "1", "2", "3".repeat(500)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(version)), (messages) => {
       const sent = new SentVersions(400);
       const received = new ReceivedVersions();

@@ -1,7 +1,7 @@
 /**
  * Hooks that record sandbox violations. Calls that Node's permission model denies (files, programs, native code) pass
- * through unchanged, and the denial is recorded. Calls that it does not deny on Node 20 (network, signals, the user's
- * name) are recorded and refused here. These hooks are not a security boundary; the network namespace and the seccomp
+ * through unchanged, and the denial is recorded. Calls that it does not deny (signals, the user's name), or denies
+ * without naming their target (network), are recorded and refused here. These hooks are not a security boundary; the network namespace and the seccomp
  * filter are.
  */
 import { promisify } from "node:util";

@@ -1,7 +1,7 @@
 /**
  * Restricts the application's threads: their number is limited, they have no environment, each has a bounded heap, and
- * they are terminated when the execution that started them finishes. A thread gets no Node options, because on Node 20
- * any option takes it out of the permission model.
+ * they are terminated when the execution that started them finishes. A thread gets no Node options, because any
+ * option takes it out of the permission model.
  */
 import { setEnvironmentData, Worker, type WorkerOptions } from "node:worker_threads";
 import { currentExecution, EXECUTION_DATA, noteAttempt, watchThreads } from "./attempts.ts";

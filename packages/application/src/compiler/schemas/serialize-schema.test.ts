@@ -211,7 +211,7 @@ const bundled = await build({
   bundle: true,
   write: false,
   format: "esm",
-  target: "node20",
+  target: "node26",
 });
 const bundledCode = `data:text/javascript;base64,${Buffer.from(bundled.outputFiles[0]?.contents ?? []).toString("base64")}`;
 const other = (await import(/* @vite-ignore */ bundledCode)) as { z: typeof zod.z };

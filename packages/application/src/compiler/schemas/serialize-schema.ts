@@ -148,9 +148,12 @@ const PROBE = " \u1E9B\u0323 A_b--C! ";
 const OWN_CALL =
   /^\(?([\w$]+)\)?=>(\1\.(trim|toLowerCase|toUpperCase|normalize)\([\w$]*\)|([\w$]+\.)?slugify\d*\(\1\));?$/;
 
+/** A bundler changes the layout of a function, and appends numbers to its name and its parameter. */
+const sourceOf = (change: TextChange): string => String(change).replace(/\s|(?<=\b(?:slugify|input))\d+/g, "");
+
 function isSameChange(given: TextChange, known: TextChange): boolean {
-  const text = String(given);
-  const isZods = text === String(known) || OWN_CALL.test(text.replace(/\s/g, ""));
+  const text = sourceOf(given);
+  const isZods = text === sourceOf(known) || OWN_CALL.test(text);
   return isZods && given(PROBE as never) === known(PROBE as never);
 }
 

@@ -94,7 +94,7 @@ export class IndexAudit {
     if (!index || index.local) return;
     const tree = treeName(this.#type.type, this.part.stored);
     const [last] = yield [tree + LAST];
-    for (const open: Place[] = [{ id: ROOT }]; open.length > 0; ) {
+    for (const open: Place[] = [{ id: ROOT }]; open.length > 0;) {
       const places = open.splice(-pagesPerRead);
       const values = yield places.map(({ id }) => tree + id);
       for (const [at, place] of places.entries()) {

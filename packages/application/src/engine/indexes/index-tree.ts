@@ -169,7 +169,7 @@ export class IndexTree {
   /** The number of entries that do not follow `entry`. */
   #positionAfter(entries: readonly Entry[], entry: Entry): number {
     let low = 0;
-    for (let high = entries.length; low < high; ) {
+    for (let high = entries.length; low < high;) {
       const middle = (low + high) >> 1;
       if (this.#compare(entries[middle] as Entry, entry) > 0) high = middle;
       else low = middle + 1;

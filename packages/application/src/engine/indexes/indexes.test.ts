@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { compileContract } from "../../compiler/definition/compile-contract.ts";
@@ -136,9 +136,9 @@ describe("an index", () => {
     { requiredKeys: ["limit", "offset"] },
   );
 
-  test("gives the same pages, counts and distinct values as sorting all rows, after any writes and deletes", () => {
+  test("gives the same pages, counts and distinct values as sorting all rows, after any writes and deletes", async () => {
     const writes = fc.array(fc.tuple(fc.nat(400), fc.option(row, { freq: 3 })), { minLength: 300, maxLength: 900 });
-    fc.assert(
+    await fc.assert(
       fc.property(writes, fc.array(question, { minLength: 10, maxLength: 10 }), (changes, questions) => {
         const table = new Table();
         for (const [id, value] of changes) table.write(id, value);
@@ -159,7 +159,7 @@ describe("an index", () => {
     const table = filled(2_500);
     for (const owners of [undefined, [1, 4, 5]]) {
       const seen: string[] = [];
-      for (let after: string | null | undefined; after !== null; ) {
+      for (let after: string | null | undefined; after !== null;) {
         const page = table.ask("list", JSON.parse(JSON.stringify({ owners, limit: 170, after })));
         seen.push(...page.objects);
         after = page.next;
@@ -229,11 +229,11 @@ describe("an index", () => {
     }
   });
 
-  test("with pages that a compromised server wrote fails the request and throws nothing", () => {
+  test("with pages that a compromised server wrote fails the request and throws nothing", async () => {
     const request = { contract, operation: operation("list"), input: {} };
     const cycle = { entries: [[1, "a"]], children: [0, 0], height: 3 };
     expect(resolveScope(request, facts, () => cycle)).toMatchObject({ kind: "failed", check: "index" });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue(), (garbage) => {
         expect(["scope", "failed"]).toContain(resolveScope(request, facts, () => garbage).kind);
         const change = { object: "row/1", before: garbage, after: { owner: 1, rank: 1, tags: [] } };
@@ -244,12 +244,12 @@ describe("an index", () => {
   });
 });
 
-test("different strings give different keys, and every key is short and plain", () => {
+test("different strings give different keys, and every key is short and plain", async () => {
   const text = fc.oneof(
     fc.string({ unit: fc.constantFrom(..."a/%. ü😀\0"), maxLength: 200, size: "max" }),
     fc.string({ maxLength: 4 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, (each) => {
       const key = escapeKey(each);
       expect(key).toMatch(/^[\w%~-][\w%.~-]{0,127}$/);

@@ -1,5 +1,5 @@
 import { canonicalJson, RESULTS_OBJECT } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { withLocalIndexes } from "../../compiler/definition/local-indexes.ts";
@@ -74,7 +74,7 @@ const rows = fc.record({
 });
 const writes = fc.array(fc.tuple(fc.nat(199), fc.option(rows, { freq: 4 })), { maxLength: 300, size: "max" });
 
-test("an index that is built while rows change gives the results of one that is stored as objects", () => {
+test("an index that is built while rows change gives the results of one that is stored as objects", async () => {
   const property = fc.property(writes, writes, (earlier, during) => {
     const table = new Table();
     table.isKept = false;
@@ -87,7 +87,7 @@ test("an index that is built while rows change gives the results of one that is 
     }
     for (const tag of ["a", "b"]) expect(table.ask("local", tag).results).toEqual(table.ask("shared", tag).results);
   });
-  fc.assert(property, { numRuns: 12 });
+  await fc.assert(property, { numRuns: 12 });
 });
 
 test("no page of either kind keeps a value of a deleted or changed row", () => {

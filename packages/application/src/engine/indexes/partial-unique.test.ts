@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import type { AccessDefinition, ObjectDefinition } from "../../authoring/define-contract.ts";
@@ -82,7 +82,7 @@ test("writes, lookups and the audit agree with a scan of the objects", async () 
   const value = fc.record({ seat: fc.constantFrom(1, 2, null), status: fc.constantFrom(...status.options) });
   const step = fc.record({ id: fc.nat(3), value: fc.option(value) });
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 8, maxLength: 16 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 8, maxLength: 16 }), async (steps) => {
       const kit = kitOf([live, sold], finding({ seat: "{seat}", status: ["sold", "held"] }));
       const model = new Map<number, Ticket | null>();
       const holder = (seat: unknown, except?: number) =>

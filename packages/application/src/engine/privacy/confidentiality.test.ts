@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { defineContract } from "../../authoring/define-contract.ts";
@@ -84,8 +84,8 @@ describe("the leak check finds another person's name", () => {
     expect(check(Buffer.from("Zoë Brändström").toString("base64"), { index })).toBe("confidentiality");
   });
 
-  test("wherever it stands among other text", () => {
-    fc.assert(
+  test("wherever it stands among other text", async () => {
+    await fc.assert(
       fc.property(fc.string({ maxLength: 50 }), fc.string({ maxLength: 50 }), (before, after) => {
         expect(check(`${before}${SECRET}${after}`)).toBe("confidentiality");
       }),

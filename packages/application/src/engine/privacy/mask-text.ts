@@ -61,7 +61,7 @@ export function maskText(message: string, contract: ContractJson, input: unknown
   const hidden = new Uint8Array(text.length);
   for (const piece of pieces) {
     const start = piece.slice(0, START_LENGTH);
-    for (let from = text.indexOf(start); from >= 0; ) {
+    for (let from = text.indexOf(start); from >= 0;) {
       let to = from + start.length;
       while (to < text.length && text[to] === piece[to - from]) to++;
       if (piece.length >= START_LENGTH || isWholeWord(text, from, to)) hidden.fill(1, from, to);

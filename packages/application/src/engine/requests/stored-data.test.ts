@@ -90,7 +90,7 @@ test("a split whose new page is missing names the next pages too, so that later 
   const data = new StoredData(indexed.value);
   const cache = new Map<string, string | null>();
   let fetches = 0;
-  for (let rank = 0; rank < 1_000; ) {
+  for (let rank = 0; rank < 1_000;) {
     const object = `note/${rank}`;
     const read = (name: string) => (name === object ? null : cache.get(name));
     const derived = data.deriveIndexWrites([{ object, value: JSON.stringify({ rank }) }], read);

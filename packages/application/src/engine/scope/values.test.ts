@@ -120,7 +120,7 @@ test.each([1, 7, 40])("distinct has pages of %i values that follow each other", 
   }));
   const kit = kitWith(rows, { distinct: "row", field: "tags", limit, after: "{cursor}" });
   const seen: string[] = [];
-  for (let cursor: string | null | undefined; cursor !== null; ) {
+  for (let cursor: string | null | undefined; cursor !== null;) {
     const { found, next } = await ask(kit, { cursor });
     seen.push(...found);
     cursor = next;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { evaluateTemplate, parseTemplate } from "./template.ts";
 
@@ -62,8 +62,8 @@ describe("a template", () => {
     });
   });
 
-  test("names one object of its own type and depth whatever the input", () => {
-    fc.assert(
+  test("names one object of its own type and depth whatever the input", async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.integer(), fc.double(), fc.jsonValue()), (from) => {
         const names = evaluate("account/{from}", { from });
         if (names.ok) expect(names.value.every((name) => /^account\/[^/]+$/.test(name))).toBe(true);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { narrowings } from "./schema-inclusion.ts";
@@ -17,15 +17,15 @@ const SCHEMAS = LEAVES.flatMap((leaf) => [
 ]);
 const jsonOf = (schema: z.ZodType) => z.toJSONSchema(schema, { io: "input" });
 
-test("if no narrowing is reported, the new schema accepts every generated value of the old one", () => {
+test("if no narrowing is reported, the new schema accepts every generated value of the old one", async () => {
   const scalar = fc.constantFrom("a", "b", "long", 1, 0.5, null);
-  const values = fc.sample(
+  const values = await fc.sample(
     fc.oneof(
       scalar,
       fc.array(scalar, { maxLength: 2 }),
       fc.dictionary(fc.constantFrom("a", "b"), scalar, { maxKeys: 2 }),
     ),
-    600,
+    { numRuns: 600 },
   );
   const judged = SCHEMAS.map((schema) => ({
     json: jsonOf(schema),

@@ -54,7 +54,7 @@ async function load(
     outfile,
     bundle: true,
     format: "esm",
-    target: "node20",
+    target: "node26",
     platform,
     conditions: ["source", "import"],
     logLevel: "silent",

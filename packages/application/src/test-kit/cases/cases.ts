@@ -3,7 +3,7 @@
  * schema-valid objects. Variety matters more than number: if all balances are equal, a wrong field looks right.
  */
 import { SCHEDULER_PRINCIPAL } from "@redoubt/shared";
-import fc from "fast-check";
+import type * as fc from "fast-check";
 import { type Invariants, violatedBy } from "../../engine/constraints/check-values.ts";
 import type { AcceptanceApplication } from "../../engine/records/application.ts";
 import type { AcceptanceRecord } from "../../engine/records/record.ts";
@@ -13,6 +13,7 @@ import { isIndexObject, isReserved, userOf } from "../../model/names/names.ts";
 import { readersOf } from "../../model/schemas/contract-readers.ts";
 import { claimOf, sealForTrial } from "../cluster/accounts.ts";
 import { admissionProblem, defaultPrincipal } from "../cluster/admission.ts";
+import { sample } from "../cluster/sample.ts";
 import { arbitraryOf } from "../cluster/arbitraries.ts";
 import { numbersOf, withLeaf } from "../cluster/leaves.ts";
 import { requestsOf, type RequestsOptions } from "../cluster/requests.ts";
@@ -223,8 +224,4 @@ export function otherJobs(
       job: { ...job, stale },
     })),
   ];
-}
-
-export function sample<Value>(arbitrary: fc.Arbitrary<Value>, seed: number, count: number): Value[] {
-  return fc.sample(arbitrary, { seed, numRuns: count });
 }

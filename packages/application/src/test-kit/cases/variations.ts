@@ -1,6 +1,7 @@
 /** Honest cases from the author's scenarios: their requests as they are, and varied in caller, input and state. */
 import { leavesOf, withLeaf } from "../cluster/leaves.ts";
-import { jobOf, LATER, type Request, requestsIn, type RequestSource, sample } from "./cases.ts";
+import { jobOf, LATER, type Request, requestsIn, type RequestSource } from "./cases.ts";
+import { sample } from "../cluster/sample.ts";
 import type { ExecutionJob, World } from "./jobs.ts";
 import type { PlayedScenario } from "./scenarios.ts";
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { z } from "zod";
 import { defineContract } from "../../authoring/define-contract.ts";
@@ -101,7 +101,7 @@ it("a scenario may call only what its caller is allowed to", async () => {
 it("an input that is too large or names no object is refused, and not generated", async () => {
   expect((await kit.run("clients", { more: "x".repeat(300_000) })).reply.status).toBe(413);
   expect((await kit.run("several", { ids: [] })).reply.status).toBe(400);
-  expect(fc.sample(inputsOf(kit.contract, "several"), { seed: 1, numRuns: 100 })).not.toContainEqual({ ids: [] });
+  expect(await fc.sample(inputsOf(kit.contract, "several"), { seed: 1, numRuns: 100 })).not.toContainEqual({ ids: [] });
 });
 
 it("an operation without access entries still has an object cluster to be sent to", () => {

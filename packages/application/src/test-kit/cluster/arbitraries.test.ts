@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import bank from "../../../../../examples/bank/contract.ts";
@@ -25,20 +25,20 @@ const schemas = {
 };
 
 describe("values from a JSON Schema fit it", () => {
-  it.each(Object.entries(schemas))("%s", (_, schema) => {
+  it.each(Object.entries(schemas))("%s", async (_, schema) => {
     const json = JSON.parse(JSON.stringify(z.toJSONSchema(schema, { io: "input" }))) as Record<string, unknown>;
     const fits = z.fromJSONSchema(json);
-    fc.assert(fc.property(arbitraryOf(json), (value) => fits.safeParse(value).success));
+    await fc.assert(fc.property(arbitraryOf(json), (value) => fits.safeParse(value).success));
   });
 
-  it("that is recursive are finite, and unsupported constructs are named", () => {
+  it("that is recursive are finite, and unsupported constructs are named", async () => {
     const list = {
       $ref: "#/$defs/node",
       $defs: {
         node: { type: "object", properties: { next: { anyOf: [{ type: "null" }, { $ref: "#/$defs/node" }] } } },
       },
     };
-    expect(fc.sample(arbitraryOf(list), 20)).toHaveLength(20);
+    expect(await fc.sample(arbitraryOf(list), { numRuns: 20 })).toHaveLength(20);
     expect(() => arbitraryOf({ type: "date" })).toThrow('type "date"');
   });
 });
@@ -46,8 +46,8 @@ describe("values from a JSON Schema fit it", () => {
 describe("requests from a contract", () => {
   const contract = mustCompile(bank);
 
-  it("have inputs that the contract allows", () => {
-    fc.assert(
+  it("have inputs that the contract allows", async () => {
+    await fc.assert(
       fc.property(
         requestsOf(contract),
         ({ operation, input }) =>
@@ -56,11 +56,11 @@ describe("requests from a contract", () => {
     );
   });
 
-  it("mostly target existing objects, sometimes the same one twice, and sometimes none", () => {
-    const transfers = fc.sample(inputsOf(contract, "transfer", { objects: ["account/1", "account/2"] }), {
+  it("mostly target existing objects, sometimes the same one twice, and sometimes none", async () => {
+    const transfers = (await fc.sample(inputsOf(contract, "transfer", { objects: ["account/1", "account/2"] }), {
       seed: 5,
       numRuns: 300,
-    }) as {
+    })) as {
       from: number;
       to: number;
     }[];

@@ -3,7 +3,7 @@
  * because amounts above every balance are only ever refused, and sometimes at the bounds of their range, where code
  * breaks. It supports what zod 4 generates for plain data, and rejects any other construct by name.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { JsonSchema } from "../../model/contract/contract-json.ts";
 import { isObject } from "../../model/values/json-values.ts";
 

@@ -9,7 +9,8 @@ const at = new Date("2026-06-10T23:30:00Z");
 console.log(JSON.stringify([
   at.getDate(), String(at), at.toTimeString(), at.toLocaleString(), at.toLocaleDateString("xx"), at.toLocaleTimeString("fr"),
   new Date("2026-06-10T12:00").getTime(), [1234.5, 1234n].toLocaleString(), "I".toLocaleLowerCase(), "ç".localeCompare("cz"),
-  Intl.DateTimeFormat().resolvedOptions(), new Intl.ListFormat().format(["a", "b"]), globalThis.navigator?.language,
+  Intl.DateTimeFormat().resolvedOptions(), new Intl.ListFormat().format(["a", "b"]), navigator.language,
+  at.toTemporalInstant().toLocaleString(), Temporal.PlainDate.from("2026-06-10").toLocaleString(), Temporal.Now.timeZoneId(),
   new Intl.NumberFormat() instanceof Intl.NumberFormat,
 ]));`;
 

@@ -57,12 +57,15 @@ function replaceDefaultLocale(): void {
   for (const [owner, name, position] of METHODS) wrap(owner, name, passingLocale(position));
   for (const name of Object.getOwnPropertyNames(Intl))
     if (Reflect.get(Intl, name).supportedLocalesOf) wrap(Intl, name, passingLocale(0));
+  for (const name of Object.getOwnPropertyNames(Temporal)) {
+    const { prototype } = Reflect.get(Temporal, name);
+    if (prototype) wrap(prototype, "toLocaleString", passingLocale(0));
+  }
   // These end with the name of the time zone in the host's language.
   for (const name of ["toString", "toTimeString"])
     wrap(Date.prototype, name, {
       apply: (original, self) =>
         String(Reflect.apply(original, self, [])).replace(/GMT\+0000 \(.*\)$/, "GMT+0000 (Coordinated Universal Time)"),
     });
-  const navigator: unknown = Reflect.get(globalThis, "navigator");
-  if (navigator) Object.defineProperties(navigator, { language: { value: LOCALE }, languages: { value: [LOCALE] } });
+  Object.defineProperties(navigator, { language: { value: LOCALE }, languages: { value: [LOCALE] } });
 }

@@ -2,7 +2,7 @@
  * Generates valid requests that target existing objects, so that most of them have an effect; random customer numbers
  * would always be refused. Some keep a key or a filter as it was generated.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { inputProblems } from "../../engine/accounts/input-problems.ts";
 import { fieldValue } from "../../engine/indexes/index-entries.ts";
 import {
@@ -16,6 +16,7 @@ import { publicUrlFields } from "../../model/contract/http-contract.ts";
 import { isReserved, typeOfObject } from "../../model/names/names.ts";
 import { namesNoObject } from "./admission.ts";
 import { arbitraryOf, type ArbitraryOptions } from "./arbitraries.ts";
+import { sample } from "./sample.ts";
 import { withLeaf } from "./leaves.ts";
 
 export interface RequestsOptions extends ArbitraryOptions {
@@ -86,7 +87,7 @@ export function inputsOf(
   if (found.access.some(({ object }) => !object.includes("[]"))) return inputs;
   const namesObjects = (input: unknown): boolean => !namesNoObject(contract, operation, input);
   // A filter that nothing passes would never end.
-  return fc.sample(inputs, { seed: 1, numRuns: 50 }).some(namesObjects) ? inputs.filter(namesObjects) : inputs;
+  return sample(inputs, 1, 50).some(namesObjects) ? inputs.filter(namesObjects) : inputs;
 }
 
 /** An operation of the contract with an input for it, and the end user who calls it where the operation admits users. */

@@ -1,5 +1,5 @@
 /** The attack on an application with end users, indexes, deletes, effects and derived replies: forgeries must reach its own tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import {
@@ -159,7 +159,7 @@ test("exact tests let nothing through, and no scenario is needed to exercise eve
 test("generated requests have a user where one is needed, and target the kit's objects", async () => {
   const kit = new TestKit({ contract, execution, acceptance: exact });
   await kit.run("add", { title: "Ünïcode / title", tags: ["rare"] }, { user: "ada" });
-  const requests = fc.sample(requestsOf(kit.contract, { state: kit, users: ["ada"] }), { seed: 1, numRuns: 60 });
+  const requests = await fc.sample(requestsOf(kit.contract, { state: kit, users: ["ada"] }), { seed: 1, numRuns: 60 });
   expect(requests).toContainEqual({ operation: "remove", input: { title: "Ünïcode / title" }, user: "ada" });
   expect(requests).toContainEqual({ operation: "list", input: expect.objectContaining({ tag: "rare" }) });
   for (const { operation, input, user } of requests) {

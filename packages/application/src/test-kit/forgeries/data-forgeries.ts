@@ -1,5 +1,4 @@
 /** Forgeries of lists, of indexes, of effects, and of writes that a request's scope allows although it does not ask for them. */
-import fc from "fast-check";
 import { emitterOf } from "../../engine/effects/emitted.ts";
 import type { AcceptanceRecord, RecordedWrite } from "../../engine/records/record.ts";
 import { effectsIn } from "../../engine/records/recorded-effects.ts";
@@ -10,6 +9,7 @@ import { factsOfTicket } from "../../model/names/request-facts.ts";
 import { jsonEqual, valueAt } from "../../model/values/json-values.ts";
 import type { Forgery, HonestCase } from "../cases/types.ts";
 import { arbitraryOf } from "../cluster/arbitraries.ts";
+import { sample } from "../cluster/sample.ts";
 import { leavesOf, listsOf, named, withLeaf } from "../cluster/leaves.ts";
 import type { ForgeryContext } from "./behaviours.ts";
 import { validObjects, validVariants } from "./valid-values.ts";
@@ -141,7 +141,7 @@ export function forgedEffects({ record }: HonestCase, { contract, operation }: F
   const added = Object.entries(operation.effects).flatMap(([name, { max }]) => {
     const same = honest.filter((effect) => effect.name === name);
     const schema = contract.effects?.[name]?.payload ?? {};
-    const [payload] = same[0] ? [same[0].payload] : fc.sample(arbitraryOf(schema), { seed: 1, numRuns: 1 });
+    const [payload] = same[0] ? [same[0].payload] : sample(arbitraryOf(schema), 1, 1);
     return same.length < max
       ? [{ what: `effect ${name} added`, effects: [...honest, { name, payload, at: record.now }] }]
       : [];

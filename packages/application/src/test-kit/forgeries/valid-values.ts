@@ -2,12 +2,12 @@
  * Changes one part of a value so that its schema still accepts it. A forgery that the schema rejects never reaches the
  * application's own test, and says nothing about it.
  */
-import fc from "fast-check";
 import { type ContractJson, type JsonSchema, objectContractOf } from "../../model/contract/contract-json.ts";
 import { readersOf, valueProblem } from "../../model/schemas/contract-readers.ts";
 import { definitionName, mapSchemas } from "../../model/schemas/schema-walk.ts";
 import { isObject, jsonEqual, valueAt } from "../../model/values/json-values.ts";
 import { arbitraryOf, schemasOf } from "../cluster/arbitraries.ts";
+import { sample } from "../cluster/sample.ts";
 import { named, type Path, withLeaf } from "../cluster/leaves.ts";
 
 export interface ValidVariant {
@@ -119,7 +119,7 @@ function samplesOf(schema: JsonSchema, { $defs }: JsonSchema): readonly unknown[
   let samples = sampled.get(schema);
   if (!samples) {
     try {
-      samples = fc.sample(arbitraryOf(withoutPatternLengths({ $defs, ...schema })), { seed: 1, numRuns: SAMPLES });
+      samples = sample(arbitraryOf(withoutPatternLengths({ $defs, ...schema })), 1, SAMPLES);
     } catch {
       // Such as a pattern with a lookahead. The value's neighbours are still tried.
       samples = [];

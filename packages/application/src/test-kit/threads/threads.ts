@@ -101,7 +101,7 @@ const optionsFor = (folder: string): BuildOptions => ({
   absWorkingDir: folder,
   bundle: true,
   format: "esm",
-  target: "node20",
+  target: "node26",
   platform: "node",
   conditions: ["source", "import"],
   logLevel: "silent",

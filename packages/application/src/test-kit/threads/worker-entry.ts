@@ -137,6 +137,15 @@ function steadyClockAndRandomness(): (time: number) => void {
       return now;
     }
   } as DateConstructor;
+  const instant = (): Temporal.Instant => Temporal.Instant.fromEpochMilliseconds(now);
+  const zoned = (zone: Temporal.TimeZoneLike = "UTC"): Temporal.ZonedDateTime => instant().toZonedDateTimeISO(zone);
+  Object.assign(Temporal.Now, {
+    instant,
+    zonedDateTimeISO: zoned,
+    plainDateTimeISO: (zone) => zoned(zone).toPlainDateTime(),
+    plainDateISO: (zone) => zoned(zone).toPlainDate(),
+    plainTimeISO: (zone) => zoned(zone).toPlainTime(),
+  } satisfies Partial<typeof Temporal.Now>);
   return (time) => {
     [now, state] = [time, 0x9e3779b9];
   };

@@ -19,7 +19,7 @@ export async function repairAuditTimes(url: string): Promise<number> {
     const table = await client.query(`SELECT 1 WHERE to_regclass('"AuditEntry"') IS NOT NULL`);
     if (table.rows.length === 0) return 0;
     let repaired = 0;
-    for (let after: bigint | undefined = 0n; after !== undefined; ) {
+    for (let after: bigint | undefined = 0n; after !== undefined;) {
       const { rows }: { rows: (AuditRow & { unshifted: Date })[] } = await client.query(
         `SELECT *, ("at" AT TIME ZONE $1) AT TIME ZONE 'UTC' AS unshifted
            FROM "AuditEntry" WHERE "sequence" > $2 ORDER BY "sequence" LIMIT ${pageSize}`,

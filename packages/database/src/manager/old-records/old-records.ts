@@ -32,7 +32,7 @@ export class OldRecordRepository extends Repository {
     for (const [table, condition] of Object.entries(OLD)) {
       const rows = `SELECT ctid FROM "${table}" it WHERE ${condition} LIMIT ${ROWS_PER_STATEMENT}`;
       const statement = `DELETE FROM "${table}" WHERE ctid = ANY (ARRAY(${rows}))`;
-      for (let deleted = ROWS_PER_STATEMENT; deleted === ROWS_PER_STATEMENT; )
+      for (let deleted = ROWS_PER_STATEMENT; deleted === ROWS_PER_STATEMENT;)
         deleted = await this.client.$executeRawUnsafe(statement, limit);
     }
   }

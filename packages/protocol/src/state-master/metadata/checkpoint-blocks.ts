@@ -2,7 +2,7 @@
  * Serialises plain data, including maps and sets, for checkpoints and snapshots. Blocks of any length are split into
  * parts that fit a message or a record. Integrity is checked by the underlying file or link.
  */
-import { ByteWriter, fromBase64, fromUtf8, toBase64, utf8 } from "@redoubt/shared";
+import { ByteWriter, fromUtf8, utf8 } from "@redoubt/shared";
 
 export const PART_BYTES_MAX = 256 * 1024;
 const FORMAT = 1;
@@ -23,7 +23,7 @@ export function unpackBlocks(parts: readonly Uint8Array[]): Uint8Array[] {
   let next = 1;
   return lengths.map((length) => {
     const block = new Uint8Array(length);
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const part = parts[next++];
       if (!part || at + part.length > length) throw new RangeError("checkpoint parts do not fit their lengths");
       block.set(part, at);
@@ -41,7 +41,10 @@ export function hasAllBlocks(parts: readonly Uint8Array[]): boolean {
 }
 
 /** Serialises objects, arrays, strings, numbers, Maps, Sets and byte arrays. */
-export const packJson = (value: unknown, packBytes: (bytes: Uint8Array) => unknown = toBase64): Uint8Array =>
+export const packJson = (
+  value: unknown,
+  packBytes: (bytes: Uint8Array) => unknown = (bytes) => bytes.toBase64({ omitPadding: true }),
+): Uint8Array =>
   utf8(
     JSON.stringify(value, (_key, item: unknown) => {
       if (typeof item !== "object" || item === null) return item;
@@ -79,7 +82,7 @@ export const unpackJson = (block: Uint8Array, bytes?: Uint8Array): unknown =>
   JSON.parse(fromUtf8(block), (_key, item: unknown) => {
     if (typeof item !== "object" || item === null) return item;
     if ("$bytes" in item)
-      return bytes ? bytes.slice(...(item.$bytes as [number, number])) : fromBase64(item.$bytes as string);
+      return bytes ? bytes.slice(...(item.$bytes as [number, number])) : Uint8Array.fromBase64(item.$bytes as string);
     if ("$map" in item) return new Map(item.$map as [unknown, unknown][]);
     return "$set" in item ? new Set(item.$set as unknown[]) : item;
   });

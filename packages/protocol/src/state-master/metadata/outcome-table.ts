@@ -198,7 +198,7 @@ export class OutcomeTable {
 
   #indexOf({ first, count }: Extent): Int32Array {
     const index = new Int32Array(2 ** Math.ceil(Math.log2(Math.max(128, 2 * count))));
-    for (let placed = 0; placed < count; ) {
+    for (let placed = 0; placed < count;) {
       const hashes = this.#hashes.from(first + placed);
       for (let at = 0; at < hashes.length && placed < count; at += HASH_BYTES)
         place(index, hashOf(hashes, at), ++placed);

@@ -72,7 +72,7 @@ export class AcceptorLog<Command> {
   /** The entries that would be left if applied ones were forgotten until the rest fits in `bytesMax`. */
   newest(bytesMax: number): { readonly forgottenThrough: Slot; readonly entries: PaxosEntry<Command>[] } {
     let forgottenThrough = this.#forgotten;
-    for (let bytes = this.#bytes; bytes > bytesMax && forgottenThrough < this.#taken; ) {
+    for (let bytes = this.#bytes; bytes > bytesMax && forgottenThrough < this.#taken;) {
       const entry = this.#entries.get(++forgottenThrough);
       if (entry) bytes -= this.bytesOf(entry);
     }

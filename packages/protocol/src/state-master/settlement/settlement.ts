@@ -133,7 +133,7 @@ function followChains(
   let waiting = [...changes.values()].filter(({ digest }) => standings.get(digest) !== "void");
   // Survivors first, so that a waiting change never displaces one that is safe.
   waiting.sort((left, right) => rank(standings.get(left.digest)) - rank(standings.get(right.digest)));
-  for (let progress = true; progress; ) {
+  for (let progress = true; progress;) {
     progress = false;
     const rest: MasterChange[] = [];
     for (const change of waiting) {

@@ -54,7 +54,7 @@ export function* rewriteHistory(hasher: Hasher, job: RewriteJob, first: RecordNu
   yield* rewriteSnapshot(hasher, job, decided);
   const edits = yield* findEdits(hasher, journal, { job, decided, first });
   const numbers = [...edits.keys()].sort((one, other) => one - other);
-  for (let at = 0; at < numbers.length; ) {
+  for (let at = 0; at < numbers.length;) {
     const stretch = yield* journal.stretchOf(numbers[at] as RecordNumber);
     const records = new Map<RecordNumber, StateReplicaDurable | null>();
     for (let number = numbers[at]; number !== undefined && number < stretch.next; number = numbers[++at]) {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { LocalIndexPort } from "../../application-port.ts";
 import { MemoryRows } from "../../store/row-store.ts";
@@ -109,7 +109,7 @@ const action = fc.oneof(
   fc.constant((host: Host) => void host.restart()),
 );
 
-test("queries see the right rows at any point, whatever happens during builds and removals", () => {
+test("queries see the right rows at any point, whatever happens during builds and removals", async () => {
   const property = fc.property(fc.array(action, { maxLength: 120, size: "max" }), (actions) => {
     const host = new Host();
     for (const act of actions) act(host);
@@ -121,7 +121,7 @@ test("queries see the right rows at any point, whatever happens during builds an
     host.answer();
     expect(host.rows.keysAfter("0x", "", 9).filter((key) => key !== "0x")).toEqual([]);
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });
 
 test.each(["child", "a"])("an index whose page %s is missing or unreadable declines until it is rebuilt", (page) => {

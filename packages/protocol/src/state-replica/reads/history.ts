@@ -152,7 +152,7 @@ function advance(store: ReplicaStore, search: Search, needs: Needs): StoredVersi
     if (version !== null) return version;
     search.writer = newest.requestId;
   }
-  for (let above = Number.POSITIVE_INFINITY; ; ) {
+  for (let above = Number.POSITIVE_INFINITY; ;) {
     const entry = store.byRequest(search.writer, needs);
     if (needs.size > 0) return undefined;
     const index = entry?.record.writes.findIndex((write) => write.object === object) ?? -1;

@@ -29,7 +29,7 @@ export function stateAtPoint(
 ): PointState | undefined {
   if (store.hasSurvivors(cluster)) return undefined;
   const replaced = new Map<string, VersionReference>();
-  for (let digest = tipOf(store.clusters.get(cluster)); digest !== point; ) {
+  for (let digest = tipOf(store.clusters.get(cluster)); digest !== point;) {
     const batch = store.get(digest);
     const link = batch?.summary.links[0];
     if (!batch || link?.epoch !== epoch) return undefined;

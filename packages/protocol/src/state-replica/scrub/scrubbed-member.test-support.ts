@@ -65,7 +65,7 @@ export class ScrubbedMember extends Member {
 
   /** Waits for the next pass to begin, and then for its end, or until it needs another member. */
   scrub(): void {
-    for (const before = this.plans.length; this.plans.length === before; ) this.pass(1);
+    for (const before = this.plans.length; this.plans.length === before;) this.pass(1);
     this.pass(100);
   }
 

@@ -1,5 +1,5 @@
 import { type RequestId, ZERO_DIGEST } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { c1Input, digestText } from "../../digests.ts";
 import { nodeHasher as hasher } from "../../testing/hasher.test-support.ts";
@@ -27,8 +27,8 @@ const version = fc.record({
 });
 const hex = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString("hex");
 
-test("a row converts to what the encoders of a snapshot and of C1 write", () => {
-  fc.assert(
+test("a row converts to what the encoders of a snapshot and of C1 write", async () => {
+  await fc.assert(
     fc.property(version, count, (each, record) => {
       const row = new Head(storedFrom(hasher, each), each.c2, record).encode();
       const expected = encodeVersion({ ...each, executionServer: "" }).encoded;
@@ -38,8 +38,8 @@ test("a row converts to what the encoders of a snapshot and of C1 write", () => 
   );
 });
 
-test("a snapshot's part converts to the rows that a replica writes", () => {
-  fc.assert(
+test("a snapshot's part converts to the rows that a replica writes", async () => {
+  await fc.assert(
     fc.property(fc.array(version), (all) => {
       const loaded = rowsOfPart(hasher, encodePart(all.map(encodeVersion)));
       expect(

@@ -1,5 +1,5 @@
 import { type Digest, type RequestId, ZERO_DIGEST } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { decodePart, decodeVersion, encodePart, encodeVersion, splitPart } from "./snapshot-format.ts";
 
@@ -15,8 +15,8 @@ const version = fc.record({
   c2: fc.constant("2".repeat(64) as Digest),
 });
 
-it("gives a copied version the same bytes and size as one from the journal, so that all replicas cut alike", () => {
-  fc.assert(
+it("gives a copied version the same bytes and size as one from the journal, so that all replicas cut alike", async () => {
+  await fc.assert(
     fc.property(fc.array(version, { maxLength: 4 }), (versions) => {
       const part = encodePart(versions.map(encodeVersion));
       expect(splitPart(part)).toEqual(versions.map(encodeVersion));

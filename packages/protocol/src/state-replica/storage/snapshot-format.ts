@@ -207,7 +207,7 @@ export function* readSnapshot(
   take?: (part: Uint8Array) => void,
 ): Generator<ByteRange, SnapshotManifest | undefined, Uint8Array | undefined> {
   const manifest = openManifest(hasher, name, yield manifestRangeOf(name));
-  for (let first = 0; manifest && first < manifest.parts.length; ) {
+  for (let first = 0; manifest && first < manifest.parts.length;) {
     const run = runFrom(manifest.parts, first);
     const intact = intactParts(hasher, run, yield rangeOf(run));
     if (intact.length < run.length) return undefined;

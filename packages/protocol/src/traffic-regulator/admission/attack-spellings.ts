@@ -37,7 +37,8 @@ export class AttackSpellings {
 
   #build({ application, attribution: { quarantine }, dependencies, logs }: Context): Spellings {
     const { version } = application;
-    const digests = this.#current?.version === version ? this.#current.digests : new WeakMap();
+    const digests =
+      this.#current?.version === version ? this.#current.digests : new WeakMap<MalformedSignature, string>();
     const signatures = new Map<string, Map<string, MalformedSignature>>();
     for (const signature of quarantine.signatures) {
       const attack = digests.has(signature) ? undefined : logs.malformed(signature.requestId);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { FairQueue } from "./fair-queue.ts";
 
@@ -6,9 +6,9 @@ type Item = { name: string; cost: number };
 const open = () => new FairQueue<Item>(({ cost }) => cost);
 const path = (...names: string[]) => names.map((name) => ({ name, weight: 1 }));
 
-test("callers with a backlog are served by weight and cost, to within one request each", () => {
+test("callers with a backlog are served by weight and cost, to within one request each", async () => {
   const caller = fc.record({ weight: fc.integer({ min: 1, max: 8 }), cost: fc.integer({ min: 1, max: 50 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(caller, caller, (a, b) => {
       const queue = open();
       for (const [name, { weight, cost }] of Object.entries({ a, b }))

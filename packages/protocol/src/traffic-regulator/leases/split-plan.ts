@@ -70,7 +70,7 @@ function groupsOf(touches: readonly (readonly ObjectClusterNumber[])[]): Group[]
   const rootOf = (cluster: number): number => {
     let root = cluster;
     while (parent[root] !== root) root = parent[root] as number;
-    for (let at = cluster; parent[at] !== root; ) {
+    for (let at = cluster; parent[at] !== root;) {
       const next = parent[at] as number;
       parent[at] = root;
       at = next;

@@ -35,7 +35,7 @@ export function planGenesis(application: RegulatedApplication): GenesisRequest[]
   }
   const requests: GenesisRequest[] = [];
   for (const [cluster, objects] of [...byCluster].sort(([left], [right]) => left - right)) {
-    for (let from = 0; from < objects.length; ) {
+    for (let from = 0; from < objects.length;) {
       const count = countOfNext(application, objects, from);
       const inputText = genesisInput(objects.slice(from, from + count));
       requests.push({ key: `cluster-${cluster}-${from}`, inputText });

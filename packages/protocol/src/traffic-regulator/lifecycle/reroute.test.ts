@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { application, MEMBERS, PACING_MS, Stage } from "../stage.test-support.ts";
 
@@ -71,12 +71,12 @@ function rerouted(heavy: Load, light: Load, isLightFirst: boolean, tie: number):
 
 const served = fc.constantFrom(0, 20, 60, 120);
 
-test("with loads of 0.9 and 0.1, what a failing server held goes to the lightly loaded one in 95 % or more", () => {
+test("with loads of 0.9 and 0.1, what a failing server held goes to the lightly loaded one in 95 % or more", async () => {
   const chosen: string[] = [];
   const lights = fc.record({ served, share: fc.constant(0.1) });
   const heavies = fc.record({ served, share: fc.constant(0.9) });
   const order = fc.tuple(heavies, lights, fc.boolean(), fc.double({ min: 0, max: 0.999, noNaN: true }));
-  for (const [heavy, light, isLightFirst, tie] of fc.sample(order, { numRuns: RUNS, seed: 34 }))
+  for (const [heavy, light, isLightFirst, tie] of await fc.sample(order, { numRuns: RUNS, seed: 34 }))
     chosen.push(rerouted(heavy, light, isLightFirst, tie));
   expect(chosen).toHaveLength(RUNS);
   expect(chosen.filter((each) => each === "light").length / RUNS).toBeGreaterThanOrEqual(0.95);

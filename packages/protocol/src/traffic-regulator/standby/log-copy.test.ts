@@ -1,5 +1,5 @@
 import type { FollowLogsMessage, LogRecordsMessage, LogStateMessage } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Checkpoint } from "../../core.ts";
 import { LogCopy } from "./log-copy.ts";
@@ -148,9 +148,9 @@ describe("the copy of a regulator's logs", () => {
     expect(pair.taken).toEqual(["one", "nobody listens"]);
   });
 
-  test("is always a prefix of the journal, whatever messages are lost or duplicated", () => {
+  test("is always a prefix of the journal, whatever messages are lost or duplicated", async () => {
     const act = fc.constantFrom("append", "ask", "lose", "repeat", "news");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { maxLength: 60 }), (acts) => {
         const pair = new Pair();
         let last: LogStateMessage | LogRecordsMessage | undefined;

@@ -47,7 +47,7 @@ class Hosts {
   }
 
   run(ms: number): void {
-    for (const end = this.now + ms; this.now < end; ) {
+    for (const end = this.now + ms; this.now < end;) {
       this.now += REGULATOR_HEARTBEAT_MS;
       for (const { from, to, deliver } of this.#queued.splice(0)) this.#send(from, to, deliver);
       for (const [name, regulator] of [...this.regulators]) this.#beat(name, regulator);

@@ -1,10 +1,10 @@
 /** I8: all masters decide the same commands for the same slot. Seen from outside: their decision streams agree. */
-import { type Decision, toBase64, withoutSummary } from "@redoubt/shared";
+import { type Decision, withoutSummary } from "@redoubt/shared";
 import type { Checker, Violation } from "../../observation/observation.ts";
 
 /** JSON would write the summary as an object with a key for each byte. */
 const compact = (decision: Decision): unknown =>
-  decision.kind === "verified" && decision.summary ? [withoutSummary(decision), toBase64(decision.summary)] : decision;
+  decision.kind === "verified" && decision.summary ? [withoutSummary(decision), decision.summary.toBase64()] : decision;
 
 export const checkAgreement: Checker = ({ decisions }) => {
   const violations: Violation[] = [];

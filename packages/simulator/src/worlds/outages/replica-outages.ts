@@ -19,7 +19,7 @@ function planOutage(random: SeededRandom, lastsMs: number): FaultEvent[] {
     if (how === "freeze") return [{ kind: "freeze", server, atMs: startMs, lastsMs }];
     if (how === "crash") return [{ kind: "crash", servers: [server], atMs: startMs, lastsMs }];
     const crashes: FaultEvent[] = [];
-    for (let atMs = startMs; atMs < startMs + lastsMs; ) {
+    for (let atMs = startMs; atMs < startMs + lastsMs;) {
       const downMs = random.between(300, 3_000);
       crashes.push({ kind: "crash", servers: [server], atMs, lastsMs: downMs });
       atMs += downMs + random.between(10, 600);

@@ -125,7 +125,7 @@ export class AuditLog {
   /** The oldest entry whose result this cluster did not write. */
   async #firstAlteredResult(): Promise<number | null> {
     let altered: number | null = null;
-    for (let before: bigint | undefined; ; ) {
+    for (let before: bigint | undefined; ;) {
       const rows = await this.#parts.database.answering((store) => store.audit.list({ limit: EXPORT_PAGE, before }));
       for (const row of rows) if (row.result && !hasSealedResult(row, this.#head)) altered = Number(row.sequence);
       if (rows.length < EXPORT_PAGE) return altered;

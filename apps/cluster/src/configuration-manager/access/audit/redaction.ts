@@ -34,7 +34,7 @@ export function withoutChannelSecrets({ action, subject, detail }: Described): P
 }
 
 async function* entriesOf({ audit }: ManagerStore, action: string): AsyncGenerator<AuditRowWithResult[]> {
-  for (let before: bigint | undefined; ; ) {
+  for (let before: bigint | undefined; ;) {
     const rows = await audit.list({ limit: PAGE, before, action });
     yield rows;
     if (rows.length < PAGE) return;

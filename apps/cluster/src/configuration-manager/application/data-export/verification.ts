@@ -153,7 +153,7 @@ export class Verification {
 
   async *#readIndex(audit: IndexAudit, title: string): Steps<void> {
     const walk = audit.walk(PAGES_PER_READ);
-    for (let step = walk.next(), pages = 0; !step.done; ) {
+    for (let step = walk.next(), pages = 0; !step.done;) {
       pages += step.value.length;
       step = walk.next(await this.#values(step.value));
       yield `${title}: ${pages} pages read`;

@@ -109,7 +109,7 @@ export class Verifications {
     const run = this.#runs.get(job) ?? (await this.#begin(job.data));
     if (!run) return queued("a deployment or a rebuild goes first");
     if (!this.#runs.has(job)) this.#attach(job, run);
-    for (let restAt = jobs.clock.monotonicMs() + WORK_MS; ; ) {
+    for (let restAt = jobs.clock.monotonicMs() + WORK_MS; ;) {
       job.signal.throwIfAborted();
       const step = await run.steps.next();
       if (step.done) {

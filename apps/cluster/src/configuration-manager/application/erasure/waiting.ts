@@ -20,7 +20,7 @@ export class Waiting {
   }
 
   async *#rows(deletedBy?: Date): AsyncGenerator<DeletionRow[], void> {
-    for (let after: DeletionRow | undefined; ; ) {
+    for (let after: DeletionRow | undefined; ;) {
       const page = await this.#parts.database.answering(({ deletions }) =>
         deletions.list({ deletedBy, after, limit: PAGE }),
       );

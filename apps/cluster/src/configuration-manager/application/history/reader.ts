@@ -128,7 +128,7 @@ export class HistoryReader implements History {
   }
 
   async *#orderOf(firstSlot: Slot, lastSlot: Slot): AsyncGenerator<HistoryOrder, void> {
-    for (let slot = firstSlot; slot <= lastSlot; ) {
+    for (let slot = firstSlot; slot <= lastSlot;) {
       const order = await this.#order.from(slot);
       yield order;
       slot = order.through + 1;
@@ -140,7 +140,7 @@ export class HistoryReader implements History {
     const lastSlot = to.index === 0 ? to.slot - 1 : to.slot;
     let next: Place = { slot: from.slot, index: 0 };
     for await (const { batches, through } of readAhead(this.#orderOf(from.slot, lastSlot))) {
-      for (let open = batches.filter(({ slot }) => slot <= lastSlot); open.length > 0; ) {
+      for (let open = batches.filter(({ slot }) => slot <= lastSlot); open.length > 0;) {
         const fetched = await this.#records.batches(pageOf(open));
         const placed: PlacedRecord[] = [];
         for (const [position, batch] of fetched.entries()) {
@@ -227,7 +227,7 @@ async function* readAhead<Item>(
   items: AsyncIterator<Item, void>,
   isPausing: () => boolean = () => false,
 ): AsyncGenerator<Item, void> {
-  for (let item = await items.next(); !item.done; ) {
+  for (let item = await items.next(); !item.done;) {
     const next = isPausing() ? undefined : items.next();
     // The caller may leave before it needs the item.
     next?.catch(() => undefined);

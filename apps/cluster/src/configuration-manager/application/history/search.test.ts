@@ -57,7 +57,7 @@ describe("a search", () => {
     [{ applicationVersion: "aaaaaa", operation: "register" }, ["1.0"]],
   ])("for %j finds %j, page by page", async (filter, positions) => {
     const found: string[] = [];
-    for (let after: string | null | undefined; after !== null; ) {
+    for (let after: string | null | undefined; after !== null;) {
       const page = await search.search(filter, after, 1);
       found.push(...page.changes.map(({ position }) => position));
       after = page.next;

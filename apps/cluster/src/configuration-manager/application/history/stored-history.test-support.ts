@@ -94,7 +94,7 @@ export class StoredHistory {
     const run = (job: ErasureJob) => {
       const steps = runErasureJob(hasher, job, 0);
       const disk = new SweepHost(hasher, (number) => records[number]);
-      for (let next = steps.next(undefined); ; ) {
+      for (let next = steps.next(undefined); ;) {
         if (next.done) return next.value;
         const step = next.value;
         for (const [number, record] of step.kind === "replace" ? step.records : [])

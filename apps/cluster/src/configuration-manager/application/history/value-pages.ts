@@ -19,7 +19,7 @@ function unawaited<Value>(promise: Promise<Value>): Promise<Value> {
 
 export async function* readPages({ list, read }: PageSources, after: string): AsyncGenerator<ValuePage, void> {
   const ahead: Promise<ValuePage>[] = [];
-  for (let listed: Promise<Listing> | undefined = list(after); listed !== undefined; ) {
+  for (let listed: Promise<Listing> | undefined = list(after); listed !== undefined;) {
     const listing: Listing = await listed;
     listed = listing.next === undefined ? undefined : unawaited(list(listing.next));
     for (let first = 0; first < listing.names.length; first += HISTORY_ITEMS_MAX) {

@@ -1,5 +1,5 @@
 /** After a repair, the state is that of a fresh cluster which was sent only the other requests, in the same order, and without the refused ones unless the plan runs them. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { HistoryChange } from "../history/stream-types.ts";
 import { type Call, MemoryCluster } from "./testing/memory-cluster.test-support.ts";
@@ -79,7 +79,7 @@ class Run extends TestRepairs {
 
 test("500 random histories, with requests between plan and apply", { timeout: 180_000 }, async () => {
   const outcomes = new Set<string>();
-  const property = fc.asyncProperty(steps(10, 30, 1), steps(0, 8), fc.boolean(), async (history, later, runRefused) => {
+  const property = fc.property(steps(10, 30, 1), steps(0, 8), fc.boolean(), async (history, later, runRefused) => {
     const run = new Run();
     run.options = { runRefused };
     await run.begin();
@@ -93,7 +93,7 @@ test("500 random histories, with requests between plan and apply", { timeout: 18
 });
 
 test("repairs that overlap, and are undone in either order", { timeout: 180_000 }, async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     steps(5, 20, 1, 2),
     steps(0, 6, 2),
     steps(0, 6),
@@ -118,7 +118,7 @@ test("repairs that overlap, and are undone in either order", { timeout: 180_000 
 
 test("repairs that overlap, while retention drops what the earlier ones selected", { timeout: 180_000 }, async () => {
   const mint = (attack: number): Steps => [{ request: { operation: "mint", input: { to: "b", amount: 9 } }, attack }];
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.tuple(steps(3, 12, 1), steps(3, 12, 1, 3), steps(3, 12, 1, 3, 4), steps(0, 6, 4)),
     fc.boolean(),
     fc.boolean(),

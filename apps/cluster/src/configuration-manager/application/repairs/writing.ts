@@ -100,7 +100,7 @@ export async function writeRepair(parts: WritingParts, record: RepairRecord, clo
         });
     }
     if (isIn("applying")()) return await finish(parts, record, "applied");
-    for (let left = record.rollback?.parts ?? 0; left > 0 && isIn("rolling-back")(); ) {
+    for (let left = record.rollback?.parts ?? 0; left > 0 && isIn("rolling-back")();) {
       const refusal = await rollBack(parts, id, all[left - 1] ?? [], isIn("rolling-back"));
       if (refusal === undefined) {
         stuck.refresh();

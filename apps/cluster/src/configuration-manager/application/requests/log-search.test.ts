@@ -39,7 +39,7 @@ test.each([[[1, 1, 1, 1]], [[3, 3, 3]], [[1, 9, 1]], [[6]], [[2, 2, 2, 2]]])(
     const { requests, verify } = cluster();
     const ids = counts.flatMap(verify);
     const shown: (string | null)[] = [];
-    for (let to: number | null | undefined; to !== null; ) {
+    for (let to: number | null | undefined; to !== null;) {
       const page: Awaited<ReturnType<Requests["search"]>> = await requests.search({ ...ALL, to });
       expect(page.entries).not.toEqual([]);
       shown.push(...page.entries.map(({ requestId }) => requestId));

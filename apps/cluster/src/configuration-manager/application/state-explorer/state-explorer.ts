@@ -41,7 +41,7 @@ export class StateExplorer {
     if (unlistedOf(prefix)) return [];
     const listed: StateObjectSummary[] = [];
     const skipped = new Set<string>();
-    for (let { after } = request; ; ) {
+    for (let { after } = request; ;) {
       const answer = await state.askAny({ kind: "objects", prefix, limit, ...(after === undefined ? {} : { after }) });
       if (!Array.isArray(answer)) throw new AdministrationError("unavailable", NO_MASTER);
       const entries = answer as ObjectHeadEntry[];

@@ -54,7 +54,7 @@ export class CounterAudit {
     const { name, holders, rows } = this.counter;
     const wrong: string[] = [];
     this.counted = 0;
-    for (let after: string | undefined = ""; after !== undefined && wrong.length < DUPLICATES_LISTED_MAX; ) {
+    for (let after: string | undefined = ""; after !== undefined && wrong.length < DUPLICATES_LISTED_MAX;) {
       const balances: Balances = new Map();
       const pages = this.#sources.history.pagesAt(`${holders}/`, cursor, after);
       after = undefined;

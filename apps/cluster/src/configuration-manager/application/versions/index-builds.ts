@@ -282,7 +282,7 @@ export class IndexBuilds {
     { steps, caller, isInterrupted, withProgress, maySwitch }: Work,
   ): Promise<BuildOutcome | undefined> {
     const list = changeLister(this.#parts);
-    for (let answer: unknown, isActive = false; isActive || !isInterrupted(); ) {
+    for (let answer: unknown, isActive = false; isActive || !isInterrupted();) {
       job.signal.throwIfAborted();
       const { done: isOver, value: step } = steps.next(answer);
       if (isOver) return step;

@@ -64,7 +64,7 @@ export class CopiedHosts {
   async #isRunning(name: string): Promise<boolean> {
     const { server, registry } = this.#parts;
     const reports = new Set([registry.node(name)?.lastReportAt]);
-    for (const endMs = performance.now() + WATCH_MS; server.isConnected(name) && performance.now() < endMs; ) {
+    for (const endMs = performance.now() + WATCH_MS; server.isConnected(name) && performance.now() < endMs;) {
       await pause(POLL_MS);
       if (reports.add(registry.node(name)?.lastReportAt).size > REPORTS_AS_PROOF) return true;
     }

@@ -104,7 +104,7 @@ export class DrillRuns {
     const running = this.#running;
     if (!running) return;
     const { drillId } = running.left;
-    for (let isAlive = true; isAlive; ) {
+    for (let isAlive = true; isAlive;) {
       const progress = await this.#parts.follow(running.left);
       isAlive = progress.isAlive;
       const run = this.#runs.get(drillId);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { HOLD_MS, ReviewWorld } from "../../../../fixtures/review-world.test-support.ts";
 import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
@@ -16,7 +16,7 @@ const SITUATIONS = new Set(["ran", "approved", "skipped", "insisted", "outdated 
 
 /** Dialogs stay open while other things happen, until every situation has occurred. The seed is `PROPERTY_SEED`. */
 async function interleave(world: ReviewWorld): Promise<void> {
-  const numbers = fc.sample(fc.noBias(fc.nat()), 10 * STEPS_MAX);
+  const numbers = await fc.sample(fc.noBias(fc.nat()), { numRuns: 10 * STEPS_MAX });
   const below = (count: number): number => (numbers.pop() ?? 0) % count;
   const pick = <Each>(all: readonly Each[]): Each => all[below(all.length)] as Each;
   const take = <Each>(all: Each[]): Each => all.splice(below(all.length), 1)[0] as Each;

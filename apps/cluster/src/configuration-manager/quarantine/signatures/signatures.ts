@@ -143,7 +143,7 @@ export class Signatures {
     const signatures = exact.map(exactRow);
     // Undefined once the regulator has failed to answer.
     let hasMore: boolean | undefined = reported && true;
-    for (let after = ""; hasMore; ) {
+    for (let after = ""; hasMore;) {
       const next = await this.#tryToAsk({ kind: "list", after });
       for (const signature of next?.signatures ?? []) {
         signatures.push(learnedRow(signature, next?.applicationVersion, reader));

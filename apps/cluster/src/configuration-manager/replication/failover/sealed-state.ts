@@ -94,7 +94,7 @@ export class StateWriter {
     this.#isSaving = true;
     // Changes often come in bursts within one turn of the event loop.
     await Promise.resolve();
-    for (let progressAt = performance.now(); this.#savedRevision < this.#revision; ) {
+    for (let progressAt = performance.now(); this.#savedRevision < this.#revision;) {
       const revision = this.#revision;
       try {
         const content = seal.seal(name, this.#text);

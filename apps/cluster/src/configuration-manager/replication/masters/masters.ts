@@ -46,7 +46,7 @@ export class Masters {
         const view = registry.server(name);
         return view !== undefined && isReporting(view) && isRebuilding(view);
       });
-    for (const limit = Date.now() + FILLING_LIMIT_MS; filling().length > 0 && Date.now() < limit; )
+    for (const limit = Date.now() + FILLING_LIMIT_MS; filling().length > 0 && Date.now() < limit;)
       await pause(COMPARE_PAUSE_MS);
     const deadline = Date.now() + COMPARE_LIMIT_MS;
     let from = 0;

@@ -1,5 +1,5 @@
 import type { ActiveRule, InputPage, RegulatorQuestion, RequestId, RuleCounts } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { VerifiedInputs } from "../../logs/verified-inputs.ts";
 import { application, configurationOf, Stage } from "../../stage.test-support.ts";
@@ -226,7 +226,7 @@ test("the verified inputs are bounded in number and size", () => {
   expect([inputs.end - inputs.first, inputs.export().length]).toEqual([128, 2]);
 });
 
-test("a sender within its rate is never limited, and none gets more than a burst plus the rate", () => {
+test("a sender within its rate is never limited, and none gets more than a burst plus the rate", async () => {
   const gaps = fc.array(fc.nat(700), { maxLength: 60 });
   const property = fc.property(fc.integer({ min: 1, max: 7 }), gaps, (limit, gapsMs) => {
     const limiter = new RateLimiter({ limit, seconds: 1 });
@@ -241,5 +241,5 @@ test("a sender within its rate is never limited, and none gets more than a burst
       expect(allowed).toBeLessThanOrEqual(limit + (limit * now) / 1_000);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 100 });
+  await fc.assert(property, { seed: 1, numRuns: 100 });
 });

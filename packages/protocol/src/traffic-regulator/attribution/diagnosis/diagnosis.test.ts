@@ -8,7 +8,7 @@ function diagnoseBeside(requestsPerWave: number) {
   for (const operation of ["put", "post", "patch"])
     site.send({ as: operation, operation, object: operation, text: "bad" });
   const startedAt: number[] = [];
-  for (const end = site.now + 60_000; site.now < end && site.factsOf("quarantined").length < 3; ) {
+  for (const end = site.now + 60_000; site.now < end && site.factsOf("quarantined").length < 3;) {
     for (let count = 0; count < requestsPerWave; count++) site.send({ as: { client: "alice" }, operation: "get" });
     site.pass(200);
     site.work(60);

@@ -39,7 +39,7 @@ function* reduceAt(study: Study, place: Place, places: Place[]): Probing<void> {
 /** A value and its deepest child, that child's deepest child, and so on. */
 export function spineOf(value: unknown): unknown[] {
   const spine: unknown[] = [];
-  for (let inner = value; typeof inner === "object" && inner !== null; ) {
+  for (let inner = value; typeof inner === "object" && inner !== null;) {
     spine.push(inner);
     const children = entriesOf(inner).map(([, child]) => ({ child, depth: depthOf(child) }));
     inner = children.sort((one, other) => other.depth - one.depth)[0]?.child;

@@ -19,7 +19,7 @@ export function* shrink<Item>(
   let isLastRound = false;
   for (let size = items.length > 8 ? Math.ceil(items.length / 4) : 1; ; size = Math.ceil(size / 2)) {
     const before = items.length;
-    for (let at = 0; at < items.length; ) {
+    for (let at = 0; at < items.length;) {
       const rest = items.toSpliced(at, size);
       if (yield* fails(rest)) items = rest;
       else at += size;

@@ -23,7 +23,7 @@ export class Intervals<Entry> {
     const all = this.#all;
     if (!this.#isSorted) this.#sort();
     let low = 0;
-    for (let high = all.length; low < high; ) {
+    for (let high = all.length; low < high;) {
       const middle = (low + high) >> 1;
       if ((all[middle]?.min ?? 0) <= value) low = middle + 1;
       else high = middle;

@@ -1,5 +1,5 @@
 import type { Digest, Verdict } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Vote } from "../../logs/request.ts";
 import { isDiverged, judgeRelease, type ReleaseQuestion, attestedFollows } from "./release.ts";
@@ -161,7 +161,7 @@ describe("basic profile", () => {
   });
 });
 
-test("whatever members say, nothing is released without t+1 equal passes, every member and settled ancestors (I2)", () => {
+test("whatever members say, nothing is released without t+1 equal passes, every member and settled ancestors (I2)", async () => {
   const anyDigest = fc.constantFrom(X, Y);
   const anyVote = fc.record({
     changeDigest: anyDigest,
@@ -172,7 +172,7 @@ test("whatever members say, nothing is released without t+1 equal passes, every 
     durable: fc.boolean(),
     verdict: fc.constantFrom(PASS, FAIL, UNABLE),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(1, 2),
       fc.array(fc.option(anyVote, { nil: undefined }), { minLength: 5, maxLength: 5 }),

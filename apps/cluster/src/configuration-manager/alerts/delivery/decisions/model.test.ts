@@ -3,7 +3,7 @@
  * and compares the messages after each step with those of a model that has no queue: it only looks at the present.
  */
 import type { AlertTopic } from "@redoubt/shared";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { openHttpReceiver } from "../../../../../../../tooling/test/http-receiver.ts";
 import type { AlertContent } from "../alert-deliverer.ts";
@@ -295,7 +295,7 @@ test.each(SEEDS)("every message is the model's, with seed %i", { timeout: 180_00
     await compare();
   }
 
-  const steps = fc.sample(fc.tuple(fc.constantFrom(...kinds), choices), { seed, numRuns: STEPS, unbiased: true });
+  const steps = await fc.sample(fc.noBias(fc.tuple(fc.constantFrom(...kinds), choices)), { seed, numRuns: STEPS });
   for (const [index, [kind, chosen]] of steps.entries())
     await run((ACTIONS[index < 3 ? "subscribe" : kind] as Action)(model, { ...chosen, url: receiver.url }));
   for (const incident of model.incidents) if (incident.state === "open") await run(resolve(incident));
