@@ -40,10 +40,6 @@ jobs:
           # They need a Debian 12 host (e2e/kubernetes/README.md).
           - part: kubernetes
           - part: kubernetes-upgrade
-          # They need micromamba.
-          - part: backup-s3
-          - part: chart
-          - part: tracing
     uses: ./.github/workflows/suite.yml
     with:
       parts: ${{ matrix.part }}

@@ -28,6 +28,9 @@ jobs:
         with:
           package-manager-cache: false
           node-version-file: .nvmrc
+      # Some parts install programs from conda-forge, such as the Node.js of an earlier release.
+      - uses: mamba-org/setup-micromamba@v3
+        if: inputs.parts != ''
       - name: Install the sandbox and promtool
         run: |
           sudo apt-get -qq update

@@ -6,6 +6,7 @@ import { join, resolve } from "node:path";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { Cluster, COMMAND_LIMIT_MS, type Server } from "./cluster.ts";
 import { type CommandOptions, type Ended, outputOf, type Running, startCommand } from "./command.ts";
+import { nodeOf } from "./release.ts";
 import type { Caller, Json } from "./http.ts";
 import { isAlive, processesUsing, signalAll, startTicksOf } from "./processes.ts";
 import { until } from "./wait.ts";
@@ -44,7 +45,7 @@ export class LocalCluster extends Cluster {
   }
 
   #words(args: readonly string[]): string[] {
-    const { node = [process.execPath], checkout = projectRoot } = this.#options;
+    const { checkout = projectRoot, node = [nodeOf(checkout)] } = this.#options;
     return [...node, resolve(checkout, "apps/cli/bin/redoubt.mjs"), ...args, "--data", this.data];
   }
 

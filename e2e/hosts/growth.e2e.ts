@@ -9,7 +9,7 @@ import type { Caller } from "../harness/http.ts";
 import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
 import type { Host } from "../harness/namespaces/host.ts";
 import { useNetwork } from "../harness/namespaces/network.ts";
-import { builtRelease } from "../harness/release.ts";
+import { builtRelease, nodeOf } from "../harness/release.ts";
 import { check, step } from "../harness/suite.ts";
 import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.ts";
 import { expectEqualMasters, expectReplayed } from "../load/kept-requests.ts";
@@ -32,7 +32,7 @@ const oldFolder = step(async () => {
   // That release creates its databases with the npm build, whose major version Debian's may not have.
   first.environment.REDOUBT_POSTGRES = "npm";
   const old = async (...args: string[]) => {
-    const words = [process.execPath, join(release, "apps/cli/bin/redoubt.mjs"), ...args];
+    const words = [nodeOf(release), join(release, "apps/cli/bin/redoubt.mjs"), ...args];
     const { code, stdout, stderr } = await first.run([...words, "--data", first.data, "--json"]);
     expect(code, stderr).toBe(0);
     return JSON.parse(stdout);

@@ -52,8 +52,14 @@ export async function buildImages(root: string = projectRoot, tag: string = IMAG
     `${BUILDAH}
      rm -rf "$FOLDER/context"; mkdir "$FOLDER/context"; cd "$FOLDER/context"
      cp "$ROOT/Dockerfile" "$ROOT/.dockerignore" .
-     node "$ROOT/tooling/package/pack.mjs" --to "$PWD"
-     build --layers --build-arg BASE_IMAGE=${BASE_IMAGE} -t ${name} .
+     base=${BASE_IMAGE}
+     # An earlier release has its own Node.js.
+     if [ -d "$ROOT/.node" ]; then
+       printf 'FROM %s\\nCOPY env /opt/node\\nENV PATH=/opt/node/bin:$PATH NPM_CONFIG_GLOBALCONFIG=/usr/local/etc/npmrc\\n' "$base" > "$FOLDER/own.Dockerfile"
+       base=$base-${tag}; build --layers -f "$FOLDER/own.Dockerfile" -t "$base" "$ROOT/.node"
+     fi
+     PATH="$ROOT/.node/env/bin:$PATH" node "$ROOT/tooling/package/pack.mjs" --to "$PWD"
+     build --layers --build-arg BASE_IMAGE="$base" -t ${name} .
      save ${name} "$ARCHIVE"`,
     { ROOT: root, ARCHIVE: ARCHIVES.redoubt },
   );

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { redoubtProgram } from "../../../tooling/setup/scratch.mjs";
 import { COMMAND_LIMIT_MS, CommandLine } from "../cluster.ts";
 import { type CommandOptions, type Ended, outputOf, type Running, startCommand } from "../command.ts";
+import { nodeOf } from "../release.ts";
 import { type Layout, Namespaces } from "./namespaces.ts";
 import { addressOf, type Switch } from "./switch.ts";
 import { type ForwardOptions, Tunnels } from "./tunnels.ts";
@@ -83,7 +84,10 @@ export class Host extends CommandLine {
   }
 
   command(args: readonly string[], options?: CommandOptions): Promise<Ended> {
-    return this.run([process.execPath, this.program, ...args], { limitMs: COMMAND_LIMIT_MS, ...options });
+    return this.run([nodeOf(join(this.program, "../../../..")), this.program, ...args], {
+      limitMs: COMMAND_LIMIT_MS,
+      ...options,
+    });
   }
 
   /** Returns a port on the test's loopback whose connections this host passes on to `port`. It outlasts a reboot. */
