@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
@@ -32,10 +33,13 @@ function journalArchive(): Buffer {
 test("the search finds a string in every encoding and compressed format, and nowhere else", () => {
   const folder = mkdtempSync(join(tmpdir(), "redoubt-search-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
+  const payload = Buffer.concat([Buffer.alloc(36), compressed]);
   const backup = {
     "clean.txt": Buffer.from("nothing"),
     "1.archive": journalArchive(),
-    "rows.json": Buffer.from(JSON.stringify(`(1,"\\\\xc1${"00".repeat(68)}${compressed.toString("hex")}")`)),
+    "rows.json": Buffer.from(
+      JSON.stringify(`(1,"\\\\xc1${"ab".repeat(95)}","\\\\xc1${hash("sha256", payload)}${payload.toString("hex")}")`),
+    ),
   };
   const files = {
     backup: gzipSync(Buffer.concat(Object.entries(backup).map(tarEntry))),

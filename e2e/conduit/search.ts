@@ -1,4 +1,5 @@
 /** Searches files for ASCII strings in several encodings, also inside the compressed formats that a cluster writes. */
+import { hash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { brotliDecompressSync, gunzipSync } from "node:zlib";
@@ -44,8 +45,12 @@ function journalBlocks(bytes: Buffer) {
 
 /** Compressed slots in a backup's rows (packages/database/src/master/stored-payload.ts). */
 function slotPayloads(bytes: Buffer) {
-  const columns = [...bytes.toString("latin1").matchAll(/\\xc1[0-9a-f]{136}([0-9a-f]+)/g)];
-  return columns.map(([, hex = ""]) => brotliDecompressSync(Buffer.from(hex, "hex")));
+  const columns = [...bytes.toString("latin1").matchAll(/\\xc1([0-9a-f]{64})([0-9a-f]{74,})/g)];
+  return columns.flatMap(([, checksum, hex = ""]) => {
+    const rest = Buffer.from(hex, "hex");
+    // Other columns begin with the same byte by chance.
+    return hash("sha256", rest) === checksum ? [brotliDecompressSync(rest.subarray(36))] : [];
+  });
 }
 
 function varintAt(bytes: Buffer, from: number): [value: number, next: number] {
