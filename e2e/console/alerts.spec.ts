@@ -55,7 +55,7 @@ test("@quick a webhook gets only its code until it is verified, then tests and a
     await subscription.getByRole("button", { name: "Verify" }).click();
     await expect(subscription).toContainText("active");
 
-    await page.getByRole("button", { name: `Send a test to ${receiver.url}` }).click();
+    await page.getByRole("button", { name: `Send test to ${receiver.url}` }).click();
     await expect.poll(() => receiver.received.map((each) => each.purpose)).toContain("test");
 
     const reply = await attack(cluster, {
@@ -98,7 +98,7 @@ test("a chat service gets messages in its own format, and is retried after a rat
     await page.getByLabel(`Verification code for ${shown}`).fill(code);
     await subscription.getByRole("button", { name: "Verify" }).click();
     await expect(subscription).toContainText("active");
-    await page.getByRole("button", { name: `Send a test to ${shown}` }).click();
+    await page.getByRole("button", { name: `Send test to ${shown}` }).click();
     await expect.poll(() => discord.messages.at(-1)).toContain("This is a test");
     expect(discord.refused).toEqual([]);
     await page.getByRole("button", { name: `Remove ${shown}` }).click();

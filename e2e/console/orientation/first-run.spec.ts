@@ -58,7 +58,7 @@ async function subscribe(page: Page, server: StandInMailServer): Promise<void> {
   await button(page, "Verify").click();
   await expect(page.getByRole("table", { name: "Subscriptions" })).toContainText("active");
 
-  await takeStep(page, step(page, "Send a test"), button(page, `Send a test to ${ADDRESS}`));
+  await takeStep(page, step(page, "Send a test"), button(page, `Send test to ${ADDRESS}`));
   await expect(page.getByText("Test sent")).toBeVisible();
   expect(server.mails[1]).toContain("This is a test");
 }

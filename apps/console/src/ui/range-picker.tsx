@@ -16,7 +16,7 @@ export function RangePicker<Value extends string>({ ranges, value: chosen, onCha
           key={value}
           type="button"
           aria-pressed={value === chosen}
-          aria-label={spoken}
+          aria-label={`${label}, ${spoken}`}
           onClick={() => onChange(value)}
           className={classes(
             "h-[30px] whitespace-nowrap border-line border-l px-2.5 text-xs first-of-type:border-l-0 focus-visible:outline-offset-[-2px]",

@@ -98,7 +98,7 @@ function ConsoleRow({ reach }: { reach: ConsoleReach }) {
       title="Console address"
       setting={inert(reach.url)}
       state={state}
-      change="Change the console address"
+      subject="the console address"
     >
       {(onClose) => <ConsoleAddressDialog reach={reach} onClose={onClose} />}
     </SetUpRow>
@@ -122,7 +122,7 @@ function MailRow({ server, usesMailbox }: { server: MailServer | null; usesMailb
           <SenderState sender={server} good="Ready" />
         )
       }
-      change="Set up the mail server"
+      subject="the mail server"
     >
       {(onClose) => <MailServerDialog server={server} onClose={onClose} />}
     </SetUpRow>
@@ -137,7 +137,7 @@ function XmppRow({ sender }: { sender: XmppSender | null }) {
       purpose="For instant messages"
       setting={sender && inert(sender.account)}
       state={<SenderState sender={sender} good="Connected" />}
-      change="Set up the XMPP account"
+      subject="the XMPP account"
     >
       {(onClose) => <XmppDialog sender={sender} onClose={onClose} />}
     </SetUpRow>
@@ -152,7 +152,7 @@ function SmsRow({ gateway }: { gateway: SmsGateway | null }) {
       purpose="For text messages"
       setting={gateway && inert(gateway.url)}
       state={<SenderState sender={gateway} good="Ready" />}
-      change="Set up the SMS gateway"
+      subject="the SMS gateway"
     >
       {(onClose) => <SmsDialog gateway={gateway} onClose={onClose} />}
     </SetUpRow>

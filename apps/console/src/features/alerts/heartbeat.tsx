@@ -27,7 +27,7 @@ export function HeartbeatRow() {
       purpose="Lets another monitor alert you when this cluster is down"
       setting={data && `${inert(data.address)} every ${formatDuration(data.intervalSeconds * 1000)}`}
       state={<HeartbeatState heartbeat={data} />}
-      change={data === null ? "Set up the heartbeat" : "Change the heartbeat"}
+      subject="the heartbeat"
     >
       {(onClose) => <HeartbeatDialog heartbeat={data} onClose={onClose} />}
     </SetUpRow>

@@ -13,13 +13,14 @@ interface SetUpRowProps {
   readonly purpose: string;
   readonly setting: ReactNode;
   readonly state: ReactNode;
-  /** The button's accessible label, for users who cannot see its row. */
-  readonly change: string;
+  /** Ends the button's accessible label, for users who cannot see its row. */
+  readonly subject: string;
   readonly children: DialogContent;
 }
 
-export function SetUpRow({ name, title, purpose, setting, state, change, children }: SetUpRowProps) {
+export function SetUpRow({ name, title, purpose, setting, state, subject, children }: SetUpRowProps) {
   const mayChange = usePermission("alert.configure");
+  const verb = setting === null ? "Set up" : "Change";
   return (
     <Row>
       <RowHeader>
@@ -32,8 +33,8 @@ export function SetUpRow({ name, title, purpose, setting, state, change, childre
       <Cell className="max-w-96">{state}</Cell>
       <Cell className="text-right">
         {mayChange && (
-          <DialogButton size="sm" aria-label={change} action={name} dialog={children}>
-            {setting === null ? "Set up…" : "Change…"}
+          <DialogButton size="sm" aria-label={`${verb} ${subject}`} action={name} dialog={children}>
+            {verb}…
           </DialogButton>
         )}
       </Cell>

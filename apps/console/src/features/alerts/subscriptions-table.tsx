@@ -141,7 +141,7 @@ function Actions({ subscription, deliveries }: Omit<SubscriptionRowProps, "objec
       ) : (
         <Button
           size="sm"
-          aria-label={`Send a test to ${address}`}
+          aria-label={`Send test to ${address}`}
           disabled={testSend.isPending}
           onClick={() => testSend.mutate({ subscriptionId })}
         >

@@ -136,7 +136,7 @@ function FeedsTable({ feeds, mayEnd }: { feeds: readonly DetectorStatus[]; mayEn
                     action="Stop following"
                     onConfirm={() => unfollow.mutate({ feedId: feed.feedId })}
                   >
-                    Remove
+                    Stop following
                   </ConfirmButton>
                 )}
               </Cell>

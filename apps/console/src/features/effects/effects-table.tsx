@@ -88,7 +88,7 @@ function Count({ effect, state }: { effect: EffectStatus; state: "pending" | "fa
     <Link
       href={`/effects?effect=${effect.name}&state=${state}`}
       scroll={false}
-      aria-label={`${count} ${state} of ${effect.name}`}
+      aria-label={`${formatCount(count)} ${state} of ${effect.name}`}
       className="inline-flex min-h-6 min-w-6 items-center justify-end underline underline-offset-2"
     >
       {state === "failed" && count > 0 ? <Status tone="bad">{formatCount(count)}</Status> : formatCount(count)}

@@ -31,7 +31,7 @@ export function TopBar({ person }: { person: Person }) {
         <HelpLink />
         <ThemeMenu />
         <Menu
-          label="Your account"
+          label={`Your account, ${person.email}`}
           trigger={
             <>
               <CircleUserRound aria-hidden className="size-4" />

@@ -121,7 +121,7 @@ function Point({ version, isFirst, isLast, isSelected, isWrong, onSelect }: Poin
       role="option"
       data-key={keyOf(version)}
       aria-selected={isSelected}
-      aria-label={`Version ${number}, ${status}${isWrong ? ", a copy is wrong" : ""}`}
+      aria-label={`Version ${formatCount(number)}, ${status}${isWrong ? ", a copy is wrong" : ""}`}
       tabIndex={isSelected ? 0 : -1}
       onClick={() => onSelect(keyOf(version))}
       className="group relative flex h-14 min-w-9 shrink-0 flex-col items-center rounded-sm px-1"

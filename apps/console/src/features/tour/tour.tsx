@@ -3,7 +3,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { Check, LoaderCircle, X } from "lucide-react";
 import { useQueryState } from "nuqs";
-import { useEffect, useId } from "react";
+import { useEffect } from "react";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { inert } from "@/text/inert";
@@ -67,13 +67,10 @@ function Steps({ state }: { state: TourState }) {
 
 function StepButton({ step, number, isNext }: { step: Step; number: number; isNext: boolean }) {
   const { title, hint, isDone, isPending, run } = step;
-  const hintId = useId();
   const look = isDone ? "bg-good-soft text-good" : isNext ? "bg-accent text-accent-ink" : "bg-idle-soft text-ink-soft";
   return (
     <button
       type="button"
-      aria-label={isDone ? `${title}, done` : title}
-      aria-describedby={hintId}
       aria-disabled={isPending}
       onClick={({ detail: clicks }) => !isPending && clicks < 2 && run()}
       className="flex size-full gap-2 px-2.5 py-2 text-left outline-offset-[-2px] hover:bg-hover aria-disabled:cursor-progress"
@@ -92,9 +89,8 @@ function StepButton({ step, number, isNext }: { step: Step; number: number; isNe
       </span>
       <span className="min-w-0">
         <span className="block font-medium max-sm:text-xs">{title}</span>
-        <span id={hintId} className="block text-ink-soft text-xs leading-4 max-sm:hidden">
-          {hint}
-        </span>
+        <span className="block text-ink-soft text-xs leading-4 max-sm:hidden">{hint}</span>
+        {isDone && <span className="sr-only">, done</span>}
       </span>
     </button>
   );
