@@ -40,7 +40,7 @@ export function compileSchema(schema: z.ZodType, field: string, report: Report):
   }
 }
 
-/** zod writes the source of each regular expression, without its flags. */
+/** zod writes each regular expression without its flags. From version 4.7 on, it spells out some letters in both cases. */
 function exchangePatterns(schema: core.$ZodType, json: Record<string, unknown>): void {
   const { pattern, checks = [] } = schema._zod.def as { pattern?: unknown; checks?: readonly core.$ZodCheck[] };
   const own = checks.map((check) => (check._zod.def as { pattern?: unknown }).pattern);
@@ -48,13 +48,13 @@ function exchangePatterns(schema: core.$ZodType, json: Record<string, unknown>):
     if (!(expression instanceof RegExp)) continue;
     const portable = portablePattern(expression);
     if (portable === expression.source) continue;
-    exchange(json, expression.source, portable);
-    for (const part of Array.isArray(json.allOf) ? json.allOf : []) exchange(part, expression.source, portable);
+    const written = [expression.source, z.toJSONSchema(z.string().regex(expression)).pattern];
+    for (const part of [json, ...(Array.isArray(json.allOf) ? json.allOf : [])])
+      if (written.includes(part.pattern)) exchange(part, portable);
   }
 }
 
-function exchange(json: Record<string, unknown>, source: string, portable: string | undefined): void {
-  if (json.pattern !== source) return;
+function exchange(json: Record<string, unknown>, portable: string | undefined): void {
   if (portable === undefined) delete json.pattern;
   else json.pattern = portable;
 }
