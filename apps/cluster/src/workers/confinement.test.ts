@@ -251,6 +251,15 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
     expect(await run("return 1;")).toEqual({ body: 1 });
   });
 
+  test("all 16 threads can run at once", async () => {
+    const code = `
+      const { Worker } = await load("node:worker_threads");
+      const threads = Array.from({ length: 16 }, () => new Worker("setInterval(() => {}, 1000)", { eval: true }));
+      await Promise.all(threads.map((each) => new Promise((resolve) => each.once("online", resolve))));
+      return threads.length;`;
+    expect(await poolIn(sandbox).run(code)).toEqual({ body: 16 });
+  });
+
   test("threads end with the execution that started them", async () => {
     const { pool, run } = poolIn(sandbox);
     await run("return 0;");

@@ -13,6 +13,7 @@ import { type ControlGroup, delegatedGroup, makeControlGroup, removeLeftovers } 
 import { nodeDataFolders, nodeLibraries } from "./probe/node-files.ts";
 import { PROBE_ARGUMENTS, probeFailure, withAppArmorHint } from "./probe/sandbox-probe.ts";
 import { isFilteredArchitecture, workerFilter } from "./seccomp/filter.ts";
+import { THREAD_CODE_MEGABYTES, THREADS_MAX } from "./watch/thread-limits.ts";
 
 export interface SandboxInForce {
   readonly bubblewrap: boolean;
@@ -275,8 +276,9 @@ export function bubblewrapArguments(readable: readonly string[]): string[] {
 /** The total memory limit of a worker with this heap size, including its threads' heaps and its buffers. */
 const memoryBytes = (memoryMegabytes: number): number => (2 * memoryMegabytes + DATA_MEGABYTES) * BYTES_PER_MEGABYTE;
 
-/** The kernel's data limit also counts the range mapped for compiled code, even if it is unused. */
-const dataBytes = (memoryMegabytes: number): number => memoryBytes(memoryMegabytes) + codeRangeBytes();
+/** The kernel's data limit also counts the ranges that the process and its threads map for compiled code, even if they are unused. */
+const dataBytes = (memoryMegabytes: number): number =>
+  memoryBytes(memoryMegabytes) + codeRangeBytes() + THREADS_MAX * THREAD_CODE_MEGABYTES * BYTES_PER_MEGABYTE;
 
 /** `isOwnUser`: the worker's tasks are counted separately from this user's other tasks. */
 function limitWords(prlimit: string, memoryMegabytes: number, isOwnUser = false): string[] {

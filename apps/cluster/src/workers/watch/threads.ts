@@ -7,12 +7,9 @@ import { setEnvironmentData, Worker, type WorkerOptions } from "node:worker_thre
 import { currentExecution, EXECUTION_DATA, noteAttempt, watchThreads } from "./attempts.ts";
 import { refusal } from "./denials.ts";
 import { restoreHeapFlag } from "./heap-flag.ts";
+import { THREAD_CODE_MEGABYTES, THREADS_MAX } from "./thread-limits.ts";
 
-/** Alive at the same time in one process or thread. */
-export const THREADS_MAX = 16;
 const HEAP_MEGABYTES_MAX = 256;
-/** The limit for compiled code. Without it, each thread takes 512 MB of the worker's data limit (code-range.ts). */
-const CODE_MEGABYTES_MAX = 16;
 
 const live = new Map<Worker, string | null>();
 
@@ -40,7 +37,7 @@ function confinedOptions(given: WorkerOptions): WorkerOptions {
     execArgv: undefined,
     resourceLimits: Object.assign(Object.create(null) as object, {
       maxOldGenerationSizeMb: heap > 0 ? Math.min(heap, HEAP_MEGABYTES_MAX) : HEAP_MEGABYTES_MAX,
-      codeRangeSizeMb: CODE_MEGABYTES_MAX,
+      codeRangeSizeMb: THREAD_CODE_MEGABYTES,
       ...(stackSizeMb === undefined ? {} : { stackSizeMb }),
       ...(maxYoungGenerationSizeMb === undefined ? {} : { maxYoungGenerationSizeMb }),
     }),
