@@ -14,7 +14,7 @@ const TRIAL_NODE = ".trial";
 
 export function allowUnseparated(data: string): void {
   mkdirSync(data, { recursive: true });
-  writeFileSync(dataLayout(data).unseparatedAllowed, "");
+  writeFileSync(dataLayout(data).unseparatedAllowed, "", { mode: 0o600 });
 }
 
 /**
