@@ -202,6 +202,7 @@ async function candidates(): Promise<object[]> {
     { id: dump.id, type: "patient", after: "" },
     { feed, cursor: start },
     { hash },
+    ...requestIds.map((requestId) => ({ idPrefix: requestId.slice(0, 8) })),
     ...["$count/", "$unique/", "$unique/patient.phone/"].map((prefix) => ({ prefix })),
     ...versions.map(({ object, number, c1 }) => ({ object, number, c1, at })),
     ...changes.map(({ position }) => ({ position })),

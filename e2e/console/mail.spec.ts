@@ -15,7 +15,7 @@ test("@long an e-mail address is verified, receives alerts, and unsubscribes by 
   const server = await openMailServer();
   try {
     await openLive(page, "/alerts/channels");
-    await page.getByRole("button", { name: /^(Set up|Change) the mail server$/ }).click();
+    await page.getByRole("button", { name: "Set up the mail server" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Security").selectOption("Opportunistic TLS");
     await dialog.getByLabel("Server", { exact: true }).fill("127.0.0.1");

@@ -3,11 +3,11 @@ import { strict as assert } from "node:assert";
 import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect } from "vitest";
+import { describe, expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { call, callUntilAnswered } from "../harness/http.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
-import { check, checkShutdown, useCluster } from "../harness/suite.ts";
+import { check, checkShutdown, useCluster, useStoppedCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 
 type Sign = (book: string, text: string) => ReturnType<typeof callUntilAnswered>;
@@ -50,18 +50,17 @@ function checkProduction(cluster: LocalCluster, sign: Sign) {
 }
 
 async function editUnderDev(cluster: LocalCluster, sign: Sign) {
-  // `redoubt dev` starts the cluster itself.
-  await cluster.stop();
   const folder = mkdtempSync(join(tmpdir(), "redoubt-author-"));
   cpSync(APPLICATION, folder, { recursive: true });
-  const dev = cluster.spawn(["dev", folder]);
+  const dev = cluster.spawn(["dev", folder, "--port-base", String(cluster.portBase)]);
   const prints = (text: string) =>
     until(text, LIMIT_MS, () => assert.ok(dev.output.stderr.includes(text), dev.output.stderr) ?? true);
   const file = join(folder, "execution.ts");
   const source = readFileSync(file, "utf8");
   try {
-    await prints("change deployed (version 2)");
-    for (const version of [3, 4]) {
+    await prints("watching ");
+    Object.assign(cluster.caller, { url: `http://127.0.0.1:${cluster.portBase}`, key: cluster.secret("client-key") });
+    for (const version of [2, 3]) {
       writeFileSync(
         `${file}~`,
         source.replace("entries.push", `console.log("version ${version}", { book }); entries.push`),
@@ -77,7 +76,7 @@ async function editUnderDev(cluster: LocalCluster, sign: Sign) {
     );
     writeFileSync(`${file}~`, source.replace("push(text)", "push(text.toUpperCase())"));
     renameSync(`${file}~`, file);
-    await prints("change deployed (version 5)");
+    await prints("change deployed (version 4)");
     // The request stays withheld, so only an unknown outcome is retried.
     const { status, json } = await until("the response", LIMIT_MS, async () => {
       const reply = await call(cluster.caller, "sign", { book: "small", text: "quiet" }, "quiet");
@@ -92,12 +91,19 @@ async function editUnderDev(cluster: LocalCluster, sign: Sign) {
   }
 }
 
-const cluster = useCluster(["--app", APPLICATION, "--production"]);
-const { caller } = cluster;
+function signIn({ caller }: LocalCluster): Sign {
+  return (book, text) => callUntilAnswered(caller, "sign", { book, text }, { deadlineMs: LIMIT_MS });
+}
 
-const sign: Sign = (book, text) => callUntilAnswered(caller, "sign", { book, text }, { deadlineMs: LIMIT_MS });
-checkProduction(cluster, sign);
-check("redoubt dev reloads on each atomic save and prints what handlers log, throw and get wrong", () =>
-  editUnderDev(cluster, sign),
-);
-checkShutdown(cluster);
+describe("in production", () => {
+  const cluster = useCluster(["--app", APPLICATION, "--production"], "production");
+  checkProduction(cluster, signIn(cluster));
+});
+
+describe("in development", () => {
+  const cluster = useStoppedCluster("development");
+  check("redoubt dev reloads on each atomic save and prints what handlers log, throw and get wrong", () =>
+    editUnderDev(cluster, signIn(cluster)),
+  );
+  checkShutdown(cluster);
+});

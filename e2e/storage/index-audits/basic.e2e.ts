@@ -3,15 +3,10 @@ import { expect } from "vitest";
 import { check, useCluster } from "../../harness/suite.ts";
 import { useArticles } from "./articles.ts";
 
-const cluster = useCluster([
-  "--app",
-  "examples/conduit",
-  "--production",
-  "--profile",
+const cluster = useCluster(
+  ["--app", "examples/conduit", "--production", "--profile", "basic", "--setting", "scrubPeriodMs=5000"],
   "basic",
-  "--setting",
-  "scrubPeriodMs=5000",
-]);
+);
 const { list, damage, untilRepaired, expectNobodyBlamed } = useArticles(cluster);
 
 check("lists are right beside a wrong page, which the scrub finds", async () => {

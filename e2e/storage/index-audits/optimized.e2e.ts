@@ -4,7 +4,7 @@ import { check, useCluster } from "../../harness/suite.ts";
 import { until } from "../../harness/wait.ts";
 import { LIMIT_MS, useArticles, VICTIM } from "./articles.ts";
 
-const cluster = useCluster(["--app", "examples/conduit", "--production"]);
+const cluster = useCluster(["--app", "examples/conduit", "--production"], "optimized");
 const { author, list, damage, eventsOf, untilRepaired, expectNobodyBlamed } = useArticles(cluster);
 
 const intact = check("data verify has every replica check its pages", async () => {

@@ -18,8 +18,8 @@ interface Received {
 }
 
 const MAY_LIE: ReadonlySet<string | undefined> = new Set(["state-replica", "acceptance-test-server"]);
-/** Messages of the state explorer and of replicas' own disks, which these worlds never send. */
-const NOT_SEEN: readonly string[] = ["objectDescription", "changesDescription", "historyRecords"];
+/** Messages of the state explorer, of replicas' own disks and of `data verify`, which these worlds never send. */
+const NOT_SEEN: readonly string[] = ["objectDescription", "changesDescription", "historyRecords", "indexAudited"];
 /** Start with a seed in which a member asks for another acceptance test server, which is rare. */
 const SEED_FIRST = 138;
 /** So is the repair of a damaged record. */

@@ -4,7 +4,7 @@ import { runSeed } from "../../scenario.ts";
 import { ERASURE_WORLDS } from "./erasures.ts";
 
 test.each([
-  ["crashes at each step, with a moving horizon", "erasures-crashes", 2, "crashAt:state-replica:erasure:replace"],
+  ["crashes at each step, with a moving horizon", "erasures-crashes", 1, "crashAt:state-replica:erasure:replace"],
   ["a replica that is down, one that is rebuilt and one that lies", "erasures-liars", 1, "wipes"],
   ["a replica that gathers its history from one that never erases", "erasures-joins", 1, "historiesGathered"],
   ["corrupt records", "erasures-corruption", 1, "recordsRepaired"],
