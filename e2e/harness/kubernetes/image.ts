@@ -23,7 +23,7 @@ async function buildBases(): Promise<void> {
   await once(
     "debootstrap",
     `rm -rf "$FOLDER/base"
-     DEBOOTSTRAP_DIR="$FOLDER/deb/usr/share/debootstrap" unshare --mount debootstrap --variant=minbase bookworm "$FOLDER/base"`,
+     DEBOOTSTRAP_DIR="$FOLDER/deb/usr/share/debootstrap" unshare --mount debootstrap --variant=minbase --include=libatomic1 bookworm "$FOLDER/base"`,
   );
   await once(
     "base-images",
