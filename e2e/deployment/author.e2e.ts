@@ -82,7 +82,7 @@ async function editUnderDev(cluster: LocalCluster, sign: Sign) {
       const reply = await call(cluster.caller, "sign", { book: "small", text: "quiet" }, "quiet");
       return reply.status === 504 ? undefined : reply;
     });
-    expect([status, json.type]).toEqual([503, expect.stringMatching(/\/withheld$/)]);
+    expect([status, json.type]).toEqual([500, expect.stringMatching(/\/application-fault$/)]);
     await prints('of book/small: expected "quiet", actual "QUIET"');
   } finally {
     // SIGINT would stop the cluster, which the last check does.
