@@ -75,7 +75,7 @@ const repaired = check(
     expect(repair.counts.reexecuted).toBeGreaterThan(planned.counts.reexecuted);
     expect(await balancesOf(caller)).toEqual(await expected());
     expect(JSON.stringify(await cluster.api.audit.list.query({ limit: 20 }))).toContain(
-      "Apply repair 1, which removes 3 requests",
+      `Apply repair 1 (the changes that failed check ${id}), which removes 3 requests`,
     );
     return `${JSON.stringify(repair.counts)}; planned in ${seconds.toFixed(1)} s, paused for ${repair.pausedMs} ms`;
   },

@@ -143,10 +143,13 @@ check("indexes, counts and unique values equal a full scan", [repaired], async (
       { tag },
       articles.filter(({ tagList }) => tagList.includes(tag)),
     );
-  const { versions } = await cluster.api.state.versions.query({ limit: 500 });
-  const slugs = new Set(
-    versions.map(({ object }) => object).filter((name) => name.startsWith("$unique/article.slug/")),
-  );
+  const slugs = new Set<string>();
+  let before: string | undefined;
+  do {
+    const { versions, next } = await cluster.api.state.versions.query({ before, limit: 500 });
+    for (const { object } of versions) if (object.startsWith("$unique/article.slug/")) slugs.add(object);
+    before = next ?? undefined;
+  } while (before);
   expect((await valuesOf(slugs)).sort()).toEqual(articles.map(({ id }) => id).sort());
   return `${articles.length} articles, ${favorites.length} favorites`;
 });
