@@ -10,6 +10,7 @@ import { useNativeSha256 } from "../../model/values/name-hash.ts";
 import { executeJob } from "../cases/in-process.ts";
 import { type Crash, type Execution, type ExecutionJob, HANGS_MAX, type World } from "../cases/jobs.ts";
 import { useClusterTimeZoneAndLocale } from "../cluster/env.ts";
+import { steadyClockAndRandomness } from "./steady-clock.ts";
 import { sha256 } from "../cluster/stored-state.ts";
 import { saveBuiltIns } from "../instrumentation/built-ins.ts";
 import { Probes, PROBES } from "../instrumentation/probes.ts";
@@ -119,34 +120,4 @@ function loadModule(code: string): Promise<Readonly<Record<string, unknown>>> {
   const named = `${code}\n//# sourceURL=handlers-${++modules}.mjs`;
   const url = `data:text/javascript;base64,${Buffer.from(named).toString("base64")}`;
   return import(url);
-}
-
-/** Returns a function that freezes the clock at a time and resets the random number generator. */
-function steadyClockAndRandomness(): (time: number) => void {
-  let [now, state] = [0, 0];
-  Math.random = () => {
-    state = (Math.imul(state ^ (state >>> 15), 0x85ebca6b) + 0x6d2b79f5) | 0;
-    return (state >>> 0) / 2 ** 32;
-  };
-  globalThis.Date = class extends Date {
-    constructor(...parts: [] | [number | string | Date]) {
-      if (parts.length === 0) super(now);
-      else super(...parts);
-    }
-    static override now(): number {
-      return now;
-    }
-  } as DateConstructor;
-  const instant = (): Temporal.Instant => Temporal.Instant.fromEpochMilliseconds(now);
-  const zoned = (zone: Temporal.TimeZoneLike = "UTC"): Temporal.ZonedDateTime => instant().toZonedDateTimeISO(zone);
-  Object.assign(Temporal.Now, {
-    instant,
-    zonedDateTimeISO: zoned,
-    plainDateTimeISO: (zone) => zoned(zone).toPlainDateTime(),
-    plainDateISO: (zone) => zoned(zone).toPlainDate(),
-    plainTimeISO: (zone) => zoned(zone).toPlainTime(),
-  } satisfies Partial<typeof Temporal.Now>);
-  return (time) => {
-    [now, state] = [time, 0x9e3779b9];
-  };
 }
