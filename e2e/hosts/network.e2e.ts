@@ -29,7 +29,7 @@ const pair = step(async () => {
 check("a host sees no disk, process or route but its own, and cannot change the programs", async () => {
   const [first, second] = await pair();
   expect(await first.shell(`ls ${join(first.disk, "..")}`)).toBe("host-1");
-  expect(await first.shell("grep -lx node /proc/[0-9]*/comm | wc -l")).toBe("1");
+  expect(await first.shell("grep -lx node-MainThread /proc/[0-9]*/comm | wc -l")).toBe("1");
   expect(await first.shell("ip route")).toMatch(/^10\.77\.0\.0\/24 dev eth0 [^\n]*$/);
   expect(await second.shell(`test -w ${projectRoot} || test -w /usr || echo read-only`)).toBe("read-only");
 });

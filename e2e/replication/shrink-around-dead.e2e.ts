@@ -23,7 +23,12 @@ const { load, checkHistory } = useRecordedLoad(cluster, { first: 401, last: 420,
 const shrunk = GROUPS.map(({ component, from, dead, left }) =>
   check(`${component}: ${from} servers, of which ${dead.length} are dead, become those that are up`, async () => {
     await load.answers(ANSWERS, LIMIT_MS);
-    for (const number of dead) await cluster.redoubt("server", "stop", `${component}-${number}`, "--kill");
+    for (const number of dead) {
+      const { code, stderr } = await cluster.command(["server", "stop", `${component}-${number}`, "--kill"]);
+      // The primary manager may die before it has answered the order to kill it.
+      const isInterrupted = component === "configuration-manager" && stderr.includes("interrupted during this change");
+      expect(code === 0 || isInterrupted, stderr).toBe(true);
+    }
     load.startGap();
     await cluster.redoubt("degree", "apply", component, "--count", String(left.length));
     await load.answers(ANSWERS, LIMIT_MS);

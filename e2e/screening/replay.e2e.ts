@@ -163,7 +163,9 @@ const untouched = check(
     expect(await observe()).toEqual((await quarantined()).before);
     expect(isLogged("sandbox violation in a dry run")).toBe(true);
     const value = await cluster.redoubt("audit", "list", "--action", "quarantine.replay");
-    expect(JSON.stringify(value)).toMatch(/Replay request \w+ on version 2 \(candidate, \w+\): passed/);
+    expect(JSON.stringify(value)).toMatch(
+      /Replay request \w+ \(import-statement from mallory\) on version 2 \(candidate, \w+\): passed/,
+    );
   },
 );
 

@@ -185,9 +185,14 @@ check("a compromised server is stopped and replaced, and its caller is served", 
   expect(await must("new-door-code", { id: "victim" })).toMatchObject({ owner });
 });
 
+async function expectVerified(...kinds: string[]): Promise<void> {
+  const { indexes } = await cluster.redoubt("data", "verify");
+  expect(indexes).toMatchObject(kinds.map((kind) => ({ kind, differences: [] })));
+}
+
 check("history and indexes are right afterwards", [deployed], async () => {
   expect((await cluster.redoubt("history", "check", "--app", strict)).counts).toMatchObject({ failed: 0, repaired: 2 });
-  expect((await cluster.redoubt("data", "verify")).indexes).toMatchObject([{ differences: [] }]);
+  await expectVerified("invariant", "index", "invariant");
 });
 
 check("a unique entry with a where is built from the objects that meet it, and then enforced", [deployed], async () => {
@@ -208,5 +213,5 @@ check("a unique entry with a where is built from the objects that meet it, and t
   });
   await must("cancel", { id: "live" });
   expect((await importing("late")).status).toBe(200);
-  expect((await cluster.redoubt("data", "verify")).indexes).toMatchObject([{ differences: [] }, { differences: [] }]);
+  await expectVerified("invariant", "index", "unique", "invariant");
 });
