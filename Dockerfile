@@ -1,5 +1,5 @@
 # The image for the Helm chart (docs/operate/kubernetes.md):
-#   npm run package && docker build -t redoubt:0.4.0 .
+#   npm run package && docker build -t redoubt:0.5.0 .
 
 # Debian 12 with Node.js and npm. Masters' volumes need the same major version of PostgreSQL for as long as they exist.
 ARG BASE_IMAGE=docker.io/library/node:26-bookworm-slim
@@ -14,7 +14,7 @@ RUN mkdir -p /etc/postgresql-common \
  && install -d -o redoubt -g redoubt /var/lib/redoubt
 
 # The optional dependencies are the npm builds of PostgreSQL. Applications import the package by its name.
-ADD redoubt-0.4.0.tgz /opt/
+ADD redoubt-0.5.0.tgz /opt/
 RUN mv /opt/package /opt/redoubt && cd /opt/redoubt \
  && npm pkg delete optionalDependencies \
  && npm install --omit=dev --ignore-scripts --no-audit --no-fund --cache /tmp/npm \

@@ -28,7 +28,7 @@ import { endShell, shell } from "./shell.ts";
 const isFromGit = process.env.E2E_FROM_GIT;
 const page = join(projectRoot, "docs/start/tutorial.md");
 const portBase = process.env.E2E_PORT_BASE ?? String(await freePortBlock());
-const packageFile = "./redoubt-0.4.0.tgz";
+const packageFile = "./redoubt-0.5.0.tgz";
 const installedMax = 150e6;
 const caughtSecondsMax = 600;
 

@@ -1,4 +1,4 @@
-export const PRODUCT_VERSION = "0.4.0";
+export const PRODUCT_VERSION = "0.5.0";
 
 /** The format of everything in a data folder (docs/operate/upgrades.md#data-formats). */
 export const DATA_FORMAT = 21;
