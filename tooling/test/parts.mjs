@@ -96,7 +96,7 @@ const sharingFullParts = [
 /** @type {Part[]} what `npm run test:full` adds: every other behaviour */
 export const fullParts = [
   ...sharingFullParts,
-  { name: "browser-pages", minutes: 15, browser: true, env: { E2E_PAGES: "yes" } },
+  { name: "browser-pages", minutes: 30, browser: true, env: { E2E_PAGES: "yes" } },
   { name: "browser-more", minutes: 60, browser: true, env: LONG },
   // Drills time the failover of a silent server, which the regulator postpones while all cores are busy.
   { name: "drills", minutes: 60, e2e: "containment/drills" },

@@ -32,5 +32,5 @@ test.each([
   // If a neighbouring port is also taken, it may be reported first.
   expect(message).toMatch(/^port \d+ \(.*\) is taken by /);
   if (message.startsWith(`port ${port} `))
-    expect(message).toMatch(new RegExp(`\\(${what}\\) is taken by .* \\(pid ${process.pid}\\)`));
+    expect(message).toMatch(new RegExp(`\\(${what}\\) is taken by node \\(pid ${process.pid}\\)`));
 });

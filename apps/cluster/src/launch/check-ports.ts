@@ -1,6 +1,7 @@
 /** Checks that every port in a cluster's range is free, and names the process that holds one. */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { createServer } from "node:net";
+import { basename } from "node:path";
 import { tryOr } from "../adapters/try-or.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -103,7 +104,8 @@ function processWithSocket(inode: string): string | undefined {
   const holders = readdirSync("/proc").filter((name) => /^\d+$/.test(name) && holdsSocket(name, inode));
   // A child that is being started still shares its parent's sockets.
   const pid = holders.find((each) => !holders.includes(parentOf(each) ?? each));
-  return pid && `${readFileSync(`/proc/${pid}/comm`, "utf8").trim()} (pid ${pid})`;
+  // Node.js names its main thread, so `comm` would not be the name of the program.
+  return pid && `${basename(readlinkSync(`/proc/${pid}/exe`))} (pid ${pid})`;
 }
 
 /** False for another user's process, and for one that has just exited. */
