@@ -12,6 +12,8 @@ test("@long an e-mail address is verified, receives alerts, and unsubscribes by 
   browser,
   cluster,
 }) => {
+  // An earlier test may have left its mail server.
+  await cluster.api.senders.setMail.mutate(null);
   const server = await openMailServer();
   try {
     await openLive(page, "/alerts/channels");

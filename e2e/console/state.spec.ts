@@ -72,6 +72,7 @@ test("@long a new version is found by object, request and server, with its trace
   await expect(summary).toContainText("deposit");
   await expect(page.getByRole("table", { name: "Versions" }).getByRole("row")).toHaveCount(2);
   expect(await page.evaluate(() => Reflect.get(window, "loadedOnce")), "the page was not loaded again").toBe(true);
+  // The field still has the focus and the capitals. Leaving it must not cancel the navigation.
   await summary.getByRole("link", { name: "Every hop, verdict and version" }).click();
   await seeEveryHop(page, requestId, server);
 

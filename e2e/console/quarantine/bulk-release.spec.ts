@@ -40,8 +40,11 @@ test("@long 200 held requests are released in their order, each with its result"
   await expect(rows).toHaveText([/Show all 200.* left.*Stopped by a rule/]);
   await page.getByRole("checkbox", { name: "Select all" }).check();
   await page.getByRole("button", { name: "Run them…" }).click();
-  await expect(dialog).toContainText("The 200 requests run one after another");
-  await expect(dialog.getByRole("listitem")).toHaveCount(2);
+  await expect(dialog.getByRole("listitem")).toHaveText([
+    /^Runs 200 requests/,
+    /^The 200 requests run one after another/,
+    /^The sender has sent the same again .* Running both would do it twice/,
+  ]);
   await dialog.getByLabel("Reason").fill("the payroll is honest");
   // The live feed empties the table before the reply arrives.
   await page.route(/quarantine\.decide/, async (route) => {

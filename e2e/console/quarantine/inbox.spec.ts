@@ -153,8 +153,8 @@ test("@long with 5,000 requests in the queue, only the visible rows are rendered
     await expectAccessible(page, "a long queue");
 
     await expect(page.getByText("1 request selected")).toBeVisible();
-    const [first] = (await cluster.api.quarantine.groups.query({ by: "request", limit: 1 })).groups;
-    await cluster.redoubt("quarantine", "reject", first?.key ?? "");
+    const [top] = (await cluster.api.quarantine.groups.query({ by: "request", limit: 1 })).groups;
+    await cluster.redoubt("quarantine", "reject", top?.first.requestId ?? "");
     await expect(page.getByText("1 request selected"), "a tick out of view ends with its request").toHaveCount(0);
     await page.mouse.wheel(0, 56 * 5_000);
     await expect(table.locator('[aria-rowindex="4999"]')).toContainText("repeater");

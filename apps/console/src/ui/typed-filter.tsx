@@ -1,6 +1,6 @@
 "use client";
 /** A text field that takes effect when the typing pauses, on Enter, or when it loses the focus. */
-import { useEffect, useEffectEvent, useState } from "react";
+import { useEffect, useEffectEvent, useRef, useState } from "react";
 import { TextField } from "./field";
 
 export interface TypedFilterProps {
@@ -21,7 +21,14 @@ export function TypedFilter({ label, value, onSettle, placeholder = "any", fault
   const [typed, setTyped] = useState<string | null>(null);
   const wanted = typed?.trim() ?? value;
   const fault = wanted === "" ? null : (faultOf?.(wanted) ?? null);
-  const settle = () => wanted !== value && fault === null && onSettle(wanted);
+  // A page may change the text, for example to lower case. Applying it again when a click on a link takes the focus
+  // would update the URL, and that cancels the navigation.
+  const isApplied = useRef(false);
+  function settle() {
+    if (isApplied.current || wanted === value || fault !== null) return;
+    isApplied.current = true;
+    onSettle(wanted);
+  }
   const settleLater = useEffectEvent(settle);
   useEffect(() => {
     if (typed === null) return;
@@ -34,7 +41,10 @@ export function TypedFilter({ label, value, onSettle, placeholder = "any", fault
       value={typed ?? value}
       placeholder={placeholder}
       error={fault ?? undefined}
-      onChange={(event) => setTyped(event.target.value)}
+      onChange={(event) => {
+        isApplied.current = false;
+        setTyped(event.target.value);
+      }}
       onKeyDown={({ key }) => key === "Enter" && settle()}
       onBlur={() => {
         settle();
