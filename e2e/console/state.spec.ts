@@ -88,7 +88,7 @@ test("@long a new version is found by object, request and server, with its trace
   await page.getByRole("navigation", { name: "What to find" }).getByRole("link", { name: "Objects" }).click();
   await page.getByLabel("Object name or prefix").fill("account/1");
   await page.getByRole("button", { name: "Find" }).click();
-  await expect(page).toHaveURL("/state?prefix=account%2F1");
+  await expect(page).toHaveURL("/state?prefix=account/1");
   await expect(page.getByRole("table", { name: "Objects" }).getByRole("rowheader").first()).toHaveText("account/1");
   await page.getByRole("button", { name: "Open" }).click();
   await expect(page).toHaveURL("/state/account%2F1");
