@@ -162,13 +162,24 @@ export type FetchRecordMessage = {
   readonly versions?: readonly VersionReference[];
 };
 
+/** Version numbers, inclusive. */
+export interface VersionRange {
+  readonly from: number;
+  readonly to: number;
+  /**
+   * The request that wrote the newest verified version that is wanted. Each version leads only to the one before it, so
+   * without this a member must read all later ones too.
+   */
+  readonly lastWriter?: RequestId | undefined;
+}
+
 /** Manager → member: for the state explorer. */
 export type DescribeObjectMessage = {
   readonly kind: "describeObject";
   readonly query: string;
   readonly object: string;
-  /** Only versions with these numbers, inclusive; absent: the newest. */
-  readonly numbers?: { readonly from: number; readonly to: number };
+  /** Absent: the newest. */
+  readonly numbers?: VersionRange;
   /** Also send the stored bytes of the version with this C1. Ignored for credentials. */
   readonly bytesOf?: Digest;
 };

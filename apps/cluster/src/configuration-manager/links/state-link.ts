@@ -14,6 +14,7 @@ import type {
   ToConfigurationManager,
   VersionCursor,
   VersionSearch,
+  VersionRange,
 } from "@redoubt/shared";
 import { z } from "zod";
 import type { ServerProcess } from "../../runtime/server-process.ts";
@@ -275,7 +276,7 @@ export class StateLink {
   /** Each replica's stored versions of an object. Omits replicas that time out and, unless a value is wanted, those that lack history. */
   async describe(
     object: string,
-    numbers?: { readonly from: number; readonly to: number },
+    numbers?: VersionRange,
     bytesOf?: Digest,
   ): Promise<{ server: ServerName; versions: ObjectDescription["versions"] }[]> {
     const answers = await Promise.all(

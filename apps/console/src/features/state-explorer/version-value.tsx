@@ -16,7 +16,8 @@ import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { usePermission } from "../shell/use-permission";
 
-export function VersionValue({ object, version: { number, c1, erasedAt } }: { object: string; version: StateVersion }) {
+export function VersionValue({ object, version }: { object: string; version: StateVersion }) {
+  const { number, c1, requestId, erasedAt } = version;
   const mayRead = usePermission("payload.read");
   const mayUnmask = usePermission("payload.unmask");
   const [value, setValue] = useState<ObjectValue>();
@@ -28,7 +29,7 @@ export function VersionValue({ object, version: { number, c1, erasedAt } }: { ob
         title={unmask ? "Show confidential fields" : "Show the value"}
         description="The audit log records that you read this value, and why."
         action={unmask ? "Unmask" : "Show value"}
-        onSend={(reason) => read.mutateAsync({ object, number, c1, unmask, reason }).then(close)}
+        onSend={(reason) => read.mutateAsync({ object, number, c1, requestId, unmask, reason }).then(close)}
         onClose={close}
       />
     ));
@@ -46,7 +47,7 @@ export function VersionValue({ object, version: { number, c1, erasedAt } }: { ob
         <Button
           size="sm"
           disabled={read.isPending}
-          onClick={() => (mayRead ? read.mutate({ object, number, c1 }) : ask(false))}
+          onClick={() => (mayRead ? read.mutate({ object, number, c1, requestId }) : ask(false))}
         >
           Show value
         </Button>

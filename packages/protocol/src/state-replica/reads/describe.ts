@@ -11,6 +11,7 @@ import {
   type StoredVersion,
   type TicketBody,
   type ToConfigurationManager,
+  type VersionRange,
   type VersionWrite,
   ZERO_DIGEST,
 } from "@redoubt/shared";
@@ -66,7 +67,7 @@ export function describeObject(replica: Replica, step: Step, to: ServerName, mes
   walkChain(
     replica,
     step,
-    { object, bytesOf },
+    { object, bytesOf, numbers },
     {
       visit(version) {
         if (isAsked(version)) verified.push(version);
@@ -87,6 +88,7 @@ export function describeObject(replica: Replica, step: Step, to: ServerName, mes
 interface Wanted {
   readonly object: string;
   readonly bytesOf: Digest | undefined;
+  readonly numbers?: VersionRange | undefined;
 }
 
 /** Reads the records one at a time, skipping unreadable ones. */
@@ -131,7 +133,8 @@ interface ChainVisitor {
 }
 
 /** Reads the chain from disk one record at a time. Only what the visitor keeps stays in memory. */
-function walkChain(replica: Replica, step: Step, { object, bytesOf }: Wanted, { visit, ended }: ChainVisitor): void {
+function walkChain(replica: Replica, step: Step, wanted: Wanted, { visit, ended }: ChainVisitor): void {
+  const { object, bytesOf, numbers } = wanted;
   let read = 0;
   /** One of the `candidates` wrote the wanted version. `sought` is its request, if known. */
   const readNext = (now: Step, candidates: readonly RecordNumber[], sought: RequestId | undefined): void => {
@@ -164,7 +167,9 @@ function walkChain(replica: Replica, step: Step, { object, bytesOf }: Wanted, { 
     });
   };
   const newest = replica.store.objects.verifiedHead(object);
-  readNext(step, newest ? [newest.record] : [], undefined);
+  if (newest && numbers?.lastWriter !== undefined && newest.stored.number > numbers.to)
+    readNext(step, replica.store.recordsOf(numbers.lastWriter), numbers.lastWriter);
+  else readNext(step, newest ? [newest.record] : [], undefined);
 }
 
 /** Ends the walk with the snapshot's version, if that is the one sought. */

@@ -54,7 +54,7 @@ export async function storedVersions(
   objects: readonly string[],
 ): Promise<{ readonly versions: RequestVersion[]; readonly silent: boolean }> {
   const asked = objects.slice(0, OBJECTS_ASKED_MAX);
-  const answers = await Promise.all(asked.map((object) => askReplicas(state, object, verified)));
+  const answers = await Promise.all(asked.map((object) => askReplicas(state, object, verified, requestId)));
   const versions = new Map(verified.map((version) => [nameOf(version), { ...version }]));
   for (const [index, object] of asked.entries())
     for (const { server, versions: held } of answers[index] ?? [])
@@ -81,11 +81,15 @@ export async function storedVersions(
   };
 }
 
-async function askReplicas(state: StateLink, object: string, verified: readonly RequestVersion[]) {
+async function askReplicas(
+  state: StateLink,
+  object: string,
+  verified: readonly RequestVersion[],
+  lastWriter: RequestId,
+) {
   const own = verified.find((version) => version.object === object)?.number;
-  if (own !== undefined)
-    return state.describe(object, { from: Math.max(1, own - NUMBERS_AROUND), to: own + NUMBERS_AROUND });
-  return state.describeRecent(object);
+  if (own === undefined) return state.describeRecent(object);
+  return state.describe(object, { from: Math.max(1, own - NUMBERS_AROUND), to: own + NUMBERS_AROUND, lastWriter });
 }
 
 const nameOf = ({ object, number, epoch }: { object: string; number: number; epoch: number }): string =>

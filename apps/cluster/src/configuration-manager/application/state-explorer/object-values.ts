@@ -1,7 +1,7 @@
 /** Object values for the state explorer. A replica may lie, so a value is shown only when t+1 replicas return the same bytes. */
 import { MASK, maskerOf } from "@redoubt/application/internal";
 import { weakQuorum } from "@redoubt/protocol";
-import { type Digest, hasSecretValue, parseStored } from "@redoubt/shared";
+import { type Digest, hasSecretValue, parseStored, type RequestId } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import type { ApplicationVersions } from "../versions/application-versions.ts";
 import type { Degrees } from "../../replication/degrees/degrees.ts";
@@ -26,6 +26,8 @@ export interface ValueRequest {
   readonly number: number;
   /** Identifies the version: invalid versions can share a number with the verified one. */
   readonly c1: string;
+  /** The request that wrote it. With it, replicas need not read the later versions. */
+  readonly requestId?: RequestId | undefined;
   readonly unmask: boolean;
 }
 
@@ -36,19 +38,20 @@ export class ObjectValues {
     this.#parts = parts;
   }
 
-  async show({ object, number, c1, unmask }: ValueRequest): Promise<ObjectValue> {
+  async show(request: ValueRequest): Promise<ObjectValue> {
+    const { object, number, unmask } = request;
     if (hasSecretValue(object)) throw new AdministrationError("refused", "The value of a credential is never shown.");
-    const { bytes, servers } = await this.#read(object, number, c1 as Digest);
+    const { bytes, servers } = await this.#read(request);
     const { schemaVersion, text } = parseStored(bytes);
     const deleted = text === "null";
     const shown = unmask || deleted ? { text, maskedFields: [] } : await this.masked(object, text);
     return { object, number, deleted, schemaVersion, ...shown, confirmedBy: servers };
   }
 
-  async #read(object: string, number: number, c1: Digest): Promise<{ bytes: string; servers: string[] }> {
+  async #read({ object, number, c1, requestId }: ValueRequest): Promise<{ bytes: string; servers: string[] }> {
     const { state, degrees, retention } = this.#parts;
     const needed = weakQuorum(degrees.statusOf("state-replica").faultsToleratedByDesign);
-    const answers = await state.describe(object, { from: number, to: number }, c1);
+    const answers = await state.describe(object, { from: number, to: number, lastWriter: requestId }, c1 as Digest);
     const holders = new Map<string, string[]>();
     for (const { server, versions } of answers) {
       const bytes = versions.find((version) => version.c1 === c1 && version.number === number)?.bytes;

@@ -17,6 +17,7 @@ const valueInput = z.object({
   object: objectInput,
   number: z.int().min(1, "expected at least 1"),
   c1: z.string().regex(/^[0-9a-f]{64}$/, "expected the version's C1, 64 hex digits"),
+  requestId: requestIdInput.optional(),
   unmask: z.boolean().default(false),
   reason: reasonInput.optional(),
 });

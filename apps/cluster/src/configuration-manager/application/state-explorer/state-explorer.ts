@@ -71,7 +71,8 @@ export class StateExplorer {
     const to = before === undefined ? Number.MAX_SAFE_INTEGER : number - 1;
     // Without a master, only the replicas' newest versions can be shown.
     const from = oldest?.number ?? (before === undefined ? undefined : Math.max(1, number - limit));
-    const described = await state.describe(object, from === undefined ? undefined : { from, to });
+    const lastWriter = stored?.find((version) => version.number === to)?.requestId;
+    const described = await state.describe(object, from === undefined ? undefined : { from, to, lastWriter });
     if (stored === undefined && described.length === 0)
       throw new AdministrationError("unavailable", "No state master or replica is responding; try again in a moment.");
     const invalid = described.flatMap(({ versions }) => versions.filter(({ status }) => status === "invalid"));
