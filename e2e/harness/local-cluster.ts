@@ -1,12 +1,11 @@
 /** A cluster on this machine, or one host of a cluster whose hosts are folders on loopback addresses. */
 import { strict as assert } from "node:assert";
 import { spawn } from "node:child_process";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { Cluster, COMMAND_LIMIT_MS, type Server } from "./cluster.ts";
 import { type CommandOptions, type Ended, outputOf, type Running, startCommand } from "./command.ts";
-import { nodeOf } from "./release.ts";
 import type { Caller, Json } from "./http.ts";
 import { isAlive, processesUsing, signalAll, startTicksOf } from "./processes.ts";
 import { until } from "./wait.ts";
@@ -22,6 +21,12 @@ export interface LocalOptions {
   /** The words that run Node.js, for example in a namespace or as another user. */
   readonly node?: readonly string[];
   readonly environment?: NodeJS.ProcessEnv;
+}
+
+/** Earlier releases do not run on today's Node.js, so their checkouts have their own in `.node`. */
+export function nodeOf(checkout: string): string {
+  const own = resolve(checkout, ".node/env/bin/node");
+  return existsSync(own) ? own : process.execPath;
 }
 
 export class LocalCluster extends Cluster {

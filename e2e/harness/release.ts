@@ -6,7 +6,7 @@ import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { installFromCondaForge } from "../support/conda-forge.ts";
@@ -15,12 +15,6 @@ const run = promisify(execFile);
 const BUILD_LIMIT_MS = 900_000;
 /** Kept, because several parts use each release. */
 const RELEASES = `/var/tmp/redoubt-releases-${userInfo().uid}`;
-
-/** Earlier releases do not run on today's Node.js, so their checkouts have their own in `.node`. */
-export function nodeOf(checkout: string): string {
-  const own = resolve(checkout, ".node/env/bin/node");
-  return existsSync(own) ? own : process.execPath;
-}
 
 /** Returns the folder of the built release. Its own set-up skips what is done already. */
 export async function builtRelease(commit: string): Promise<string> {

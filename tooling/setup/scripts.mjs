@@ -135,7 +135,7 @@ export const scripts = {
   "bench:results": { prepares: "all", program: ["bench/results/run.mjs"] },
   "bench:retention": { prepares: "all", program: ["bench/retention.mjs"], takesScratch: true },
   "bench:screening": { prepares: "all", program: ["bench/screening.mjs"], takesScratch: true },
-  "bench:worker": { prepares: "all", program: ["bench/fresh-worker.mjs"], takesScratch: true },
+  "bench:worker": { prepares: "all", program: ["bench/worker/run.mjs"], takesScratch: true },
   bench: { prepares: "all", program: ["bench/run.mjs"], takesScratch: true },
   screenshots: {
     prepares: "all",

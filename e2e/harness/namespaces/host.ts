@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { redoubtProgram } from "../../../tooling/setup/scratch.mjs";
 import { COMMAND_LIMIT_MS, CommandLine } from "../cluster.ts";
 import { type CommandOptions, type Ended, outputOf, type Running, startCommand } from "../command.ts";
-import { nodeOf } from "../release.ts";
+import { nodeOf } from "../local-cluster.ts";
 import { type Layout, Namespaces } from "./namespaces.ts";
 import { addressOf, type Switch } from "./switch.ts";
 import { type ForwardOptions, Tunnels } from "./tunnels.ts";
