@@ -38,8 +38,9 @@ export const SERVICE_DRILLS: readonly ServiceDrill[] = [
   // The earlier result names versions that the ticket's pin lacks, or leaves out some that it has.
   drill("C4", { ...failing("completeness"), acts: ["malformed"] }),
   drill("C5", failing("unique")),
-  // A bystander's request may come first, and its operation may not reach that type at all.
-  drill("C6", { ...failing("access-template"), acts: ["read-outside-scope"] }, ["list"]),
+  // A list's versions are pinned in its ticket, so one more is malformed. A bystander's write may come first, and its
+  // operation may not reach that type at all.
+  drill("C6", { ...failing("access-template"), acts: ["malformed", "read-outside-scope"] }, ["list"]),
   drill("C7", { ...failing("results-in"), acts: ["forged-ticket"] }),
   drill("C8", failing("credential"), ["change-password", "list"]),
   drill("C9", failing("emits"), ["publish", "delete", "list"]),
