@@ -1,5 +1,6 @@
 import { closeSync, openSync } from "node:fs";
 import { type AddressInfo, createServer, type Server } from "node:net";
+import { basename } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { checkPorts } from "./check-ports.ts";
@@ -32,5 +33,5 @@ test.each([
   // If a neighbouring port is also taken, it may be reported first.
   expect(message).toMatch(/^port \d+ \(.*\) is taken by /);
   if (message.startsWith(`port ${port} `))
-    expect(message).toMatch(new RegExp(`\\(${what}\\) is taken by node \\(pid ${process.pid}\\)`));
+    expect(message).toContain(`(${what}) is taken by ${basename(process.execPath)} (pid ${process.pid})`);
 });
