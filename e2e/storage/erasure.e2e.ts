@@ -74,6 +74,7 @@ const planted = check("both people's values reach objects, an index, replies, ef
     expect(await call(token, "me")).toMatchObject({ city: `${mark}city` });
   }
   expect(await call(personOf(BOB).token, "directory")).toContain(`${ADA}newname`);
+  await call(personOf(BOB).token, "greet", { id: personOf(ADA).id });
   await call(personOf(ADA).token, "refer", { text: REFERRAL });
   await until("both letters are delivered", LIMIT_MS, () => receivers.mails.length >= 2);
   const rule = ["second-look", 'operation in ["write", "enquire"]', "--action", "hold", "--mode", "enforce"];
@@ -117,7 +118,19 @@ const held = check("an administrator's hold stops the erasure, and is audited", 
   for (const summary of ["Place", "Lift"]) expect(audit).toContain(`${summary} hold ${id} on the data of user:`);
 });
 
-const shown = check("an administrator places and lifts a hold in the console", [after([held])], () =>
+const involved = check("a hold on a user keeps what their request has read", [reviewed, after([held])], async () => {
+  const object = `patient/${personOf(ADA).id}`;
+  const run = (...flags: string[]) => cluster.redoubt("erasure", "run", "--object", object, ...flags);
+  await until("nothing is held", LIMIT_MS, async () => (await run("--dry-run")).objectCount === 1);
+  const { id } = await cluster.redoubt("erasure", "hold", "place", "--user", personOf(BOB).id, "--reason", "a fraud");
+  await expect(run("--reason", "she has asked")).rejects.toThrow("a fraud");
+  const { objectCount, kept } = await run("--dry-run");
+  expect([objectCount, kept]).toMatchObject([0, [{ object, why: "held", text: expect.stringContaining("a fraud") }]]);
+  expect(missingIn(await backUp("held"), ADA)).toEqual([]);
+  await cluster.redoubt("erasure", "hold", "lift", id, "--reason", "it is settled");
+});
+
+const shown = check("an administrator places and lifts a hold in the console", [after([involved])], () =>
   inBrowser(async (page) => {
     await logIn(page, cluster.access);
     await openLive(page, `${cluster.access.url}/erasure`);
@@ -135,7 +148,7 @@ const shown = check("an administrator places and lifts a hold in the console", [
 
 const erased = check(
   "afterwards no file and no new backup has a value of one, and all of the other's stay",
-  [found, after([held, shown])],
+  [found, after([held, involved, shown])],
   async () => {
     await until("nothing is held", LIMIT_MS, async () =>
       (await erase("--dry-run")).kept.every(({ why }: Json) => why !== "held"),
@@ -159,7 +172,10 @@ const discarded = check("a failed delivery keeps only its own payload, until it 
   await cluster.redoubt("effect", "discard", "referral", "--reason", "she has left");
   await until("it is erased", LIMIT_MS, async () => {
     const erasures = await cluster.api.erasures.list.query({ limit: 9 });
-    return erasures.length > 1 && erasures.every(({ state }: Json) => state === "done");
+    return (
+      erasures.filter(({ state }: Json) => state === "done").length > 1 &&
+      erasures.every(({ finishedAt }: Json) => finishedAt)
+    );
   });
   expect(filesWith(cluster.data, REFERRAL)).toEqual([]);
 });

@@ -35,5 +35,6 @@ export default defineAcceptance<typeof contract>({
     },
     reply: ({ input }) => `${input.text}reply`,
   },
+  greet: { change: ({ data: { me } }) => ({ [`patient/${me.id}`]: me }), reply },
   leave: { change: ({ user }) => ({ [`patient/${user}`]: null }), reply: () => ({}) },
 });

@@ -67,6 +67,16 @@ export default defineContract({
     write: { title: "Write {text}", ...ofPatient, output: z.null(), access: [me], effects: { letter: { max: 1 } } },
     refer: { title: "Refer {text}", ...ofPatient, output: z.null(), access: [me], effects: { referral: { max: 1 } } },
     remark: { title: "Remark {text}", ...ofPatient, output: text, access: [{ ...me, mode: "write" }] },
+    greet: {
+      title: "Greet {id}",
+      allow: ["user"],
+      input: z.object({ id }),
+      output: z.null(),
+      access: [
+        { ...me, mode: "write" },
+        { object: "patient/{id}", mode: "read", internal: ["id"], as: "other", orRefuse: "missing" },
+      ],
+    },
     leave: {
       title: "Leave",
       allow: ["user"],

@@ -33,6 +33,10 @@ export class CopyRepository extends Repository {
     return this.#payloads({ ...undecided, OR: [{ held: true }, isRecentAttack] });
   }
 
+  sentBy(clients: readonly string[]): AsyncGenerator<StoredPayload> {
+    return this.#payloads({ client: { in: [...clients] } });
+  }
+
   async *#payloads(where: Prisma.QuarantinedRequestWhereInput): AsyncGenerator<StoredPayload> {
     for (let after: string | undefined = ""; after !== undefined;) {
       const page: StoredPayload[] = await this.client.quarantinedRequest.findMany({

@@ -24,6 +24,14 @@ export interface ErasureOrder {
   readonly objects: readonly ErasureTarget[];
   /** The inputs and replies of all their requests go too. */
   readonly principals: readonly string[];
+  /** Principals whose requests a hold keeps. The plan reports the objects that these requests involve. */
+  readonly heldPrincipals?: readonly string[];
+}
+
+/** An object that a request of this principal has read, written or looked up. */
+export interface Involvement {
+  readonly object: string;
+  readonly principal: string;
 }
 
 export interface ErasureCounts {
@@ -38,6 +46,8 @@ export interface ErasurePreview extends ErasureCounts {
   readonly requestIds: readonly RequestId[];
   /** Objects that may hold a value and stay, because it is in their newest version, such as undelivered effects. */
   readonly kept: readonly string[];
+  /** Present if the plan would erase requests of held principals. The manager then does not approve it. */
+  readonly held?: readonly Involvement[];
   /** False if there is more than one round can erase. */
   readonly isComplete: boolean;
 }

@@ -30,12 +30,13 @@ function linkTo(answer: (message: ErasureMessage) => Partial<ErasureStatusMessag
 }
 
 test("each round of a large order is approved by itself, and a server that is down or behind has not confirmed", async () => {
-  const { link } = linkTo(({ approved }) => {
+  const { link, sent } = linkTo(({ approved }) => {
     if (approved === "second") return { last: decided(2, true) };
     return approved ? { last: decided(1, false), plan: planOf("second") } : { plan: planOf("first") };
   });
   const approve = vi.fn(async () => undefined);
-  expect(await link.erase(order, { approve })).toEqual(decided(2, true));
+  expect(await link.erase({ ...order, heldPrincipals: ["user:eve"] }, { approve })).toEqual(decided(2, true));
+  expect(sent.map((each) => each.order.heldPrincipals)).toEqual([["user:eve"], undefined, undefined]);
   expect(approve).toHaveBeenCalledTimes(2);
   expect([link.confirmed(2), link.unconfirmed(2)]).toEqual([["done"], ["behind", "down"]]);
 });

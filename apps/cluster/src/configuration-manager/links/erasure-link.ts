@@ -58,8 +58,13 @@ export class ErasureLink {
     });
   }
 
-  /** Resolves once the masters have decided all of it. A repetition of the last order only returns its result. */
-  erase(order: ErasureOrder, { approve, signal }: EraseOptions = {}): Promise<DecidedErasure> {
+  /**
+   * Resolves once the masters have decided all of it. A repetition of the last order only returns its result.
+   * Held principals count until the first round is approved, whose plan has looked at the whole history.
+   */
+  erase(whole: ErasureOrder, { approve, signal }: EraseOptions = {}): Promise<DecidedErasure> {
+    const { heldPrincipals: _, ...unconditional } = whole;
+    let order: ErasureOrder = whole;
     const isDone = ({ last }: ErasureStatusMessage): boolean => last?.id === order.id && last.isComplete;
     return this.#inTurn(async () => {
       const query = randomUUID();
@@ -77,6 +82,7 @@ export class ErasureLink {
           clearInterval(repeating);
         }
         approved = digest;
+        order = unconditional;
       }
     });
   }

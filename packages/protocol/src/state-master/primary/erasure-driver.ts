@@ -4,11 +4,11 @@
  */
 import {
   type Digest,
-  erasedRequestsOf,
   type ErasureMessage,
   type ErasurePlannedMessage,
   type ErasureStatusMessage,
   type ErasureTerms,
+  erasedRequestsOf,
   readErasurePlan,
   type ServerName,
 } from "@redoubt/shared";
@@ -100,8 +100,9 @@ export class ErasureDriver {
     };
     if (!isVouchedFor(state, hasReported)) return;
     const read = readErasurePlan(plan);
-    const { versions, requests, effects, kept, isComplete } = read;
-    const shown = { digest, versions, requests, effects, kept, isComplete, requestIds: erasedRequestsOf(read) };
+    const { versions, requests, effects, kept, held, isComplete } = read;
+    const found = { versions, requests, effects, kept, ...(held && { held }), isComplete };
+    const shown = { digest, ...found, requestIds: erasedRequestsOf(read) };
     // The message's bytes may be a view of the link's buffer.
     planning.agreed = { bytes: new Uint8Array(plan), shown };
     this.#review();

@@ -28,20 +28,22 @@ export class CopyFinder {
     this.#types = new Set([...objects].map(typeOf).filter((type) => type !== "$outbox"));
   }
 
-  /** Whether this version of a built-in object holds values of an object that `isSought`. */
-  holds(object: string, bytes: string, isSought: (object: string) => boolean): boolean {
-    if (!object.startsWith("$")) return false;
-    const namesAny = (pattern: RegExp, types: readonly string[]): boolean => {
-      for (const [, key = ""] of bytes.matchAll(pattern))
-        if (isSought(key) || types.some((type) => isSought(`${type}/${key}`))) return true;
-      return false;
+  /** The first object that `isSought` and whose values this version of a built-in object holds. */
+  sourceOf(object: string, bytes: string, isSought: (object: string) => boolean): string | undefined {
+    if (!object.startsWith("$")) return undefined;
+    const firstNamed = (pattern: RegExp, types: readonly string[]): string | undefined => {
+      for (const [, key = ""] of bytes.matchAll(pattern)) {
+        if (isSought(key)) return key;
+        for (const type of types) if (isSought(`${type}/${key}`)) return `${type}/${key}`;
+      }
+      return undefined;
     };
     if (object.startsWith("$build/") || object.startsWith("$indexed/conflicts/"))
-      return namesAny(STRINGS, [...this.#types]);
+      return firstNamed(STRINGS, [...this.#types]);
     const [, kind, type = "", key] = OF_INDEX.exec(object) ?? [];
-    if (!this.#types.has(type)) return false;
+    if (!this.#types.has(type)) return undefined;
     return kind === "indexed"
-      ? isSought(`${type}/${key}`)
-      : namesAny(kind === "index" ? KEYS_IN_PAGE : STRINGS, [type]);
+      ? [`${type}/${key}`].find(isSought)
+      : firstNamed(kind === "index" ? KEYS_IN_PAGE : STRINGS, [type]);
   }
 }

@@ -1,5 +1,5 @@
 /** The dry run of an erasure. It changes nothing, and yields the same plan on every correct replica. */
-import { type BatchEdit, type Digest, encodeErasurePlan, type ErasureTerms } from "@redoubt/shared";
+import { type BatchEdit, type Digest, type ErasureTerms, encodeErasurePlan } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { digestErased, eraseInBatch } from "../../erasure/erased-batches.ts";
 import type { HistorySources } from "../scrub/sources.ts";
@@ -29,7 +29,7 @@ export function* planErasure(hasher: Hasher, job: PlanJob): Passing<Uint8Array> 
   const batches = [...selection.batches].map(
     (each): BatchEdit => ({ digest: each.digest, erased: digests.get(each) as Digest, entries: editsOf(each) }),
   );
-  const { counts, kept, isComplete, inSnapshot } = selection;
+  const { counts, kept, held, isComplete, inSnapshot } = selection;
   let snapshot = null;
   if (job.snapshot && inSnapshot.length > 0) {
     const objects = new Map(inSnapshot.map((object) => [object, terms.at]));
@@ -38,7 +38,10 @@ export function* planErasure(hasher: Hasher, job: PlanJob): Passing<Uint8Array> 
     const { slot, digest, bytes, manifestBytes, erasure } = job.snapshot;
     snapshot = { slot, digest, bytes, manifestBytes, ...(erasure && { erasure }) };
   }
-  return encodeErasurePlan({ ...terms, ...counts, kept, isComplete, snapshot, inSnapshot, batches });
+  // An approved plan is stored, and does not need to name who was held.
+  const { heldPrincipals: _, ...order } = terms.order;
+  const found = { ...counts, kept, ...(held.length > 0 && { held }), isComplete };
+  return encodeErasurePlan({ ...terms, order, ...found, snapshot, inSnapshot, batches });
 }
 
 function* selectInSnapshot(hasher: Hasher, { snapshot }: PlanJob, selection: Selection): Passing<void> {

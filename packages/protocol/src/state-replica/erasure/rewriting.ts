@@ -7,8 +7,8 @@ import {
   type ChangeRecord,
   type Digest,
   type EntryEdit,
-  erasedRequestsOf,
   type ErasurePlan,
+  erasedRequestsOf,
   isErased,
   readErasurePlan,
   type SnapshotName,
@@ -171,6 +171,7 @@ function abortedEntries(decided: readonly Decided[]): EntryRule {
     const touches = [...record.reads, ...record.writes].some(({ object }) => isIn(objects, object));
     if (touches || isIn(principals, principal) || isIn(requests, requestId)) return wholeEntry(record, index);
     const isSought = (object: string): boolean => isIn(objects, object);
-    return { index, writes: positionsWhere(record, (object, bytes) => copies.holds(object, bytes, isSought)) };
+    const isCopy = (object: string, bytes: string): boolean => copies.sourceOf(object, bytes, isSought) !== undefined;
+    return { index, writes: positionsWhere(record, isCopy) };
   };
 }

@@ -10,6 +10,7 @@ import {
   type EntryEdit,
   ERASURE_LIMITS,
   type ErasureOrder,
+  type Involvement,
   isAbsent,
   isErased,
   type RequestId,
@@ -42,6 +43,8 @@ type VersionPlace = (EntryPlace & { readonly position: number }) | "snapshot";
 interface Span {
   readonly from: number;
   readonly through: number;
+  /** The ordered object whose values they hold. An effect of a request has none. */
+  readonly source?: string | undefined;
 }
 
 const ALL: Span = { from: 1, through: Number.POSITIVE_INFINITY };
@@ -65,21 +68,31 @@ export class Selection {
   /** Ordered objects that live on with other values, which their index entries have from here on. */
   readonly #renewed = new Set<string>();
   readonly #principals: ReadonlySet<string>;
+  readonly #heldPrincipals: ReadonlySet<string>;
+  /** By ordered object: a held principal whose request involves it. */
+  readonly #held = new Map<string, string>();
   readonly #copies: CopyFinder;
   /** Newest versions that hold a value. */
   readonly #noted = new Map<string, VersionPlace>();
   #bytes = 0;
 
-  constructor({ objects, principals }: ErasureOrder) {
-    for (const { object, through } of objects)
-      this.#targets.set(object, { from: 1, through: Math.max(through, this.#targets.get(object)?.through ?? 0) });
+  constructor({ objects, principals, heldPrincipals }: ErasureOrder) {
+    for (const { object, through } of objects) {
+      const last = Math.max(through, this.#targets.get(object)?.through ?? 0);
+      this.#targets.set(object, { from: 1, through: last, source: object });
+    }
     this.#principals = new Set(principals);
+    this.#heldPrincipals = new Set(heldPrincipals);
     this.#copies = new CopyFinder(this.#targets.keys());
   }
 
   /** A group's current total is no value of one row. */
   get kept(): string[] {
     return [...this.#noted.keys()].filter((object) => !object.startsWith("$count/")).slice(0, ERASURE_LIMITS.keptMax);
+  }
+
+  get held(): Involvement[] {
+    return [...this.#held].slice(0, ERASURE_LIMITS.keptMax).map(([object, principal]) => ({ object, principal }));
   }
 
   mayConcern(object: string): boolean {
@@ -103,17 +116,26 @@ export class Selection {
 
   #takeEntry({ ticket, reply, reads, writes }: ChangeRecord, place: EntryPlace): void {
     const { principal, operation, requestId } = ticket.body;
-    const knows = (object: string, number: number): boolean =>
-      isIn(this.#targets, object, number) || isIn(this.#lookups, object, number);
     const writesTarget = writes.some(({ object, number }) => isIn(this.#targets, object, number));
     // Whoever claims a released value has it from its own user.
     const claims = (object: string): boolean =>
       isUniqueValue(object) && writes.some((write) => write.object === object && !isAbsent(write.bytes));
-    const isConcerned =
-      writesTarget ||
-      this.#principals.has(principal) ||
-      writes.some(({ object, parent }) => isIn(this.#targets, object, parent.number)) ||
-      reads.some(({ object, number }) => knows(object, number) && !claims(object));
+    const involved: Span[] = [];
+    const involve = (spans: ReadonlyMap<string, Span>, object: string, number: number): void => {
+      if (isIn(spans, object, number)) involved.push(spans.get(object) as Span);
+    };
+    for (const { object, number, parent } of writes) {
+      involve(this.#targets, object, number);
+      involve(this.#targets, object, parent.number);
+    }
+    for (const { object, number } of reads) {
+      if (claims(object)) continue;
+      involve(this.#targets, object, number);
+      involve(this.#lookups, object, number);
+    }
+    if (this.#heldPrincipals.has(principal))
+      for (const { source } of involved) if (source !== undefined) this.#held.set(source, principal);
+    const isConcerned = involved.length > 0 || this.#principals.has(principal);
     if (isConcerned && operation !== GENESIS_OPERATION && !isErased(reply) && this.#hasRoom()) {
       this.#editOf(place).requestId = requestId;
       this.counts.requests++;
@@ -133,12 +155,13 @@ export class Selection {
     this.#noted.delete(object);
     if (replaced) this.#select(object, replaced);
     const isSought = (name: string): boolean => this.#targets.has(name) && !this.#renewed.has(name);
+    const source = this.#copies.sourceOf(object, bytes, isSought);
     const holdsValue =
       isIn(this.#targets, object, number) ||
       (isBesideTarget && (isTotal(object, bytes) || isErased(bytes))) ||
-      this.#copies.holds(object, bytes, isSought);
+      source !== undefined;
     // Through the version that releases the value. Failed logins read that one.
-    if (isUniqueValue(object) && holdsValue) this.#lookups.set(object, { from: number, through: number + 1 });
+    if (isUniqueValue(object) && holdsValue) this.#lookups.set(object, { from: number, through: number + 1, source });
     else if (isUniqueValue(object) && !isAbsent(bytes)) this.#lookups.delete(object);
     if (holdsValue && isErasable(bytes)) this.#noted.set(object, place);
   }

@@ -1,7 +1,7 @@
 /** Erasure over a real database and a history with real digests. The replicas only record the orders that they get. */
 import { compileContract, defineContract, secret } from "@redoubt/application/internal";
 import type { ManagerStore } from "@redoubt/database";
-import type { ErasureOrder } from "@redoubt/shared";
+import type { ErasureOrder, Involvement } from "@redoubt/shared";
 import { Client } from "pg";
 import { z } from "zod";
 import type { Actor, AuditRecord } from "../../api/actor.ts";
@@ -72,6 +72,8 @@ export class Clinic {
   readonly reads: string[] = [];
   /** Objects and principals. */
   readonly held = new Set<string>();
+  /** What the replicas find in their history. */
+  involvements: Involvement[] = [];
   copies: OutsideCopy[] = [];
   undelivered: string[] = [];
   unconfirmed: string[] = [];
@@ -125,6 +127,9 @@ export class Clinic {
     outside = async <Value>(effect: () => Value | Promise<Value>): Promise<Value> => effect(),
   ): Promise<Erasures> {
     const { reader } = this.history;
+    const learned: Involvement[] = [];
+    const isInvolved = (object: string): boolean =>
+      learned.some((each) => each.object === object && this.held.has(each.principal));
     this.jobs = new TestJobs(undefined, { now: () => this.now, monotonicMs: () => this.now });
     const erasures = new Erasures({
       jobs: this.jobs,
@@ -145,9 +150,13 @@ export class Clinic {
       link: this.#link(outside),
       holds: {
         on: async (erasables) => {
-          const held = erasables.filter(({ object, user }) => this.held.has(object) || this.held.has(user ?? ""));
+          const held = erasables.filter(
+            ({ object, user }) => this.held.has(object) || this.held.has(user ?? "") || isInvolved(object),
+          );
           return new Map(held.map(({ object }) => [object, { text: "A court wants it.", path: null } as Hold]));
         },
+        users: async () => [...this.held].filter((name) => name.startsWith("user:")),
+        involve: (found) => void learned.push(...found),
         count: async () => undefined,
         review: async () => undefined,
       },
@@ -173,9 +182,14 @@ export class Clinic {
   }
 
   #link(outside: <Value>(effect: () => Value) => Promise<Value>): ErasureParts["link"] {
-    const planOf = ({ objects }: ErasureOrder) => {
+    const planOf = ({ objects, heldPrincipals }: ErasureOrder) => {
       const versions = objects.reduce((sum, { through }) => sum + through, 0);
-      return { versions, requests: 2, effects: 0, requestIds: [], kept: this.undelivered, isComplete: true };
+      const held = this.involvements.filter(
+        ({ object, principal }) =>
+          heldPrincipals?.includes(principal) && objects.some((each) => each.object === object),
+      );
+      const counts = { versions, requests: 2, effects: 0 };
+      return { ...counts, requestIds: [], kept: this.undelivered, ...(held.length > 0 && { held }), isComplete: true };
     };
     return {
       preview: async (order) => planOf(order),

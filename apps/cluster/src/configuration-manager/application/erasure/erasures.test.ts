@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
 import { Approvals } from "../../quarantine/approvals/approvals.ts";
+import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
 import { FIRST_AT, REPLICAS } from "../history/stored-history.test-support.ts";
 import { ada, Clinic, DAY_MS, emptyStore } from "./clinic.test-support.ts";
 import type { Erasures } from "./erasures.ts";
@@ -84,6 +84,43 @@ describe("the waiting period", () => {
     clinic.held.clear();
     await clinic.pass(3_600_000);
     expect(await waiting()).toEqual([]);
+  });
+
+  test.each(["before", "during"])(
+    "a hold placed %s the planning keeps what its user's requests involve",
+    async (when) => {
+      for (const id of ["a", "b"]) clinic.leave(id);
+      clinic.involvements = [{ object: "user/b", principal: "user:eve" }];
+      if (when === "before") clinic.held.add("user:eve");
+      else clinic.whilePlanning = () => clinic.held.add("user:eve");
+      await clinic.pass(31 * DAY_MS);
+      await clinic.pass();
+      expect([await waiting(), clinic.erased]).toEqual([
+        ["user/b"],
+        ["$credential/a 1", "$credential/b 1", "user/a 1"],
+      ]);
+      expect((await erasures.waiting({ limit: 1 })).deletions[0]?.kept?.text).toBe("A court wants it.");
+      clinic.whilePlanning = () => undefined;
+      clinic.held.clear();
+      await clinic.pass(3_600_000);
+      expect(await waiting()).toEqual([]);
+    },
+  );
+
+  test("what a held user's requests involve stays out of a preview, and out of an order that had none", async () => {
+    clinic.leave("a");
+    clinic.involvements = [{ object: "user/a", principal: "user:eve" }];
+    clinic.held.add("user:eve");
+    const { objects, kept } = await erasures.preview({ selection: { users: ["a"] } });
+    expect([objects, kept]).toMatchObject([[{ object: "$credential/a" }], [{ object: "user/a", why: "held" }]]);
+    erasures = await clinic.open();
+    const { id } = await erase({ users: ["a"] });
+    await clinic.pass();
+    expect(clinic.erased).toEqual(["$credential/a 1"]);
+    expect(await erasures.show(id)).toMatchObject({
+      state: "done",
+      notice: expect.stringContaining("A court wants it."),
+    });
   });
 
   test.each([

@@ -13,7 +13,7 @@ import { forMasters, orderOf, scopeOf } from "./orders.ts";
 import { absentUntil, copiesBetween } from "./outside-copies.ts";
 import { newErasureId, OPEN_ERASURES_MAX, Passes, type PassParts, PLANNING } from "./passes.ts";
 import { Plans } from "./plans.ts";
-import { select, type Selected } from "./selection.ts";
+import { type Selected, select } from "./selection.ts";
 import type {
   ErasureDetails,
   ErasurePreview,
@@ -99,9 +99,13 @@ export class Erasures {
   async preview({ selection, isQuick }: { selection: ErasureSelection; isQuick?: boolean }): Promise<ErasurePreview> {
     const parts = this.#parts;
     const { previewId, kind, title, targets, hasMore, ...selected } = await this.#select(selection);
-    const order = forMasters(orderOf([{ id: newErasureId(), kind, targets }]));
+    const order = forMasters(orderOf([{ id: newErasureId(), kind, targets }]), await parts.holds.users());
     const isPlanned = targets.length > 0 && !isQuick;
     const plan = isPlanned ? await this.#plans.of(order) : undefined;
+    if (plan?.held) {
+      parts.holds.involve(plan.held);
+      return this.preview({ selection });
+    }
     const kept = [...selected.kept, ...(plan?.kept ?? []).map(keptUntilDelivered)];
     return {
       previewId,

@@ -9,7 +9,7 @@ import type { ErasureTarget, KeptObject } from "./types.ts";
 
 export interface HeldParts {
   readonly database: Pick<ManagerDatabase, "answering">;
-  readonly holds: Pick<Holds, "on" | "count" | "review">;
+  readonly holds: Pick<Holds, "on" | "count" | "review" | "users" | "involve">;
 }
 
 export const keptAs = (

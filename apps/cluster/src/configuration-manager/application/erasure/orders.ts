@@ -56,7 +56,8 @@ export const scopeOf = ({ objects, principals }: ErasureOrder, requestIds: reado
 });
 
 /** Without what only the manager knows. */
-export const forMasters = ({ objects, ...order }: ErasureOrder): ErasureOrder => ({
+export const forMasters = ({ objects, ...order }: ErasureOrder, heldPrincipals: readonly string[]): ErasureOrder => ({
   ...order,
+  heldPrincipals,
   objects: objects.map(({ object, through }) => ({ object, through })),
 });

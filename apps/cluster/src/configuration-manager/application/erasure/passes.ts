@@ -47,6 +47,9 @@ const dataSchema = z.object({
 });
 type Pass = Job<z.infer<typeof dataSchema>>;
 
+/** Once a round has been approved, the rest follows whatever is held. */
+const hasBegun = ({ data }: Pass): boolean => data.undelivered !== undefined;
+
 class Overtaken extends Error {}
 
 interface Taken {
@@ -239,13 +242,15 @@ export class Passes {
   /** Sets `decided`, unless the pass has to start again. */
   async #order(taken: Taken): Promise<void> {
     const { job, order } = taken;
+    const { holds, link } = this.#parts;
     if (job.data.absentUntil === undefined)
       await job.save({ data: { absentUntil: await absentUntil(this.#parts, order.objects) } });
+    const held = hasBegun(job) ? [] : await holds.users();
     taken.isPlanning = true;
     job.report(working(PLANNING));
     try {
-      const options = { approve: (plan: ErasurePreview) => this.#approve(taken, plan), signal: job.signal };
-      const { number, slot, versions, requests, effects } = await this.#parts.link.erase(forMasters(order), options);
+      const options = { approve: (plan: ErasurePreview) => this.#approve(taken, plan, held), signal: job.signal };
+      const { number, slot, versions, requests, effects } = await link.erase(forMasters(order, held), options);
       await job.save({ data: { ...job.data, decided: { number, slot, versions, requests, effects } } });
     } catch (error) {
       if (!(error instanceof Overtaken)) throw error;
@@ -258,8 +263,9 @@ export class Passes {
   }
 
   /** Planning takes a while. A repair matters only to what nobody has asked to erase. */
-  async #isOvertaken({ erasures, order }: Taken): Promise<boolean> {
+  async #isOvertaken({ erasures, order }: Taken, plannedForHeld: readonly string[]): Promise<boolean> {
     await this.#deletions.catchUp();
+    if (!new Set(await this.#parts.holds.users()).isSubsetOf(new Set(plannedForHeld))) return true;
     if ((await heldAmong(this.#parts, order.objects)).size > 0) return true;
     if (erasures[0]?.kind !== "scheduled") return false;
     const waiting = await deletionsOf(this.#parts, order.objects);
@@ -281,13 +287,17 @@ export class Passes {
   }
 
   /** The last step before values are lost. */
-  async #approve(taken: Taken, { requestIds, kept }: ErasurePreview): Promise<void> {
-    const { copies, database, jobs, delayMs } = this.#parts;
+  async #approve(taken: Taken, plan: ErasurePreview, plannedForHeld: readonly string[]): Promise<void> {
+    const { copies, database, holds, jobs, delayMs } = this.#parts;
+    const { requestIds, kept, held } = plan;
     const { job, order } = taken;
     taken.isPlanning = false;
+    if (held) {
+      holds.involve(held);
+      throw new Overtaken();
+    }
     for (let wait = this.jobs.obstacle(); wait; wait = this.jobs.obstacle()) await job.sleep(STEP_MS, wait);
-    // Once a round has been approved, the rest follows.
-    if (job.data.undelivered === undefined && (await this.#isOvertaken(taken))) throw new Overtaken();
+    if (!hasBegun(job) && (await this.#isOvertaken(taken, plannedForHeld))) throw new Overtaken();
     job.report(working("removing the copies outside the replicas"));
     for (const requestId of requestIds) taken.requestIds.add(requestId);
     const others = await copies.erase(scopeOf(order, requestIds), { isFinal: false });

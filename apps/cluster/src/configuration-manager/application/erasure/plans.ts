@@ -21,7 +21,7 @@ export class Plans {
 
   /** Undefined while the replicas are still searching. */
   async of(order: ErasureOrder): Promise<ErasurePreview | undefined> {
-    const key = previewIdOf([order.objects, order.principals]);
+    const key = previewIdOf([order.objects, order.principals, order.heldPrincipals]);
     const running = this.#running.get(key) ?? this.#start(key, order);
     running.timer.refresh();
     const forget = (): void => {

@@ -1,9 +1,9 @@
 import { eraseInBatch } from "@redoubt/protocol";
-import { decodeStoredBatch, encodeBatch, erasedAtOf, ERASURE_LIMITS, erasureMarker } from "@redoubt/shared";
+import { decodeStoredBatch, ERASURE_LIMITS, encodeBatch, erasedAtOf, erasureMarker } from "@redoubt/shared";
 import { expect, onTestFinished, test } from "vitest";
 import { createHasher } from "../../../runtime/hasher.ts";
-import { MemoryCluster, VERSION } from "../repairs/testing/memory-cluster.test-support.ts";
 import { emptyPlan, Planner } from "../repairs/planning/planner.ts";
+import { MemoryCluster, VERSION } from "../repairs/testing/memory-cluster.test-support.ts";
 import { PastReadsJudge } from "./past-reads.ts";
 import { ERASED_AT, StoredHistory } from "./stored-history.test-support.ts";
 import type { HistoryChange } from "./stream-types.ts";
@@ -44,6 +44,27 @@ async function changesOf({ reader }: StoredHistory, from?: string): Promise<Hist
   for await (const { changes } of reader.read({ job: "test", from })) all.push(...changes);
   return all;
 }
+
+test.each([
+  ["read it", { reads: ["user/ada"] }],
+  ["wrote it", { writes: { "user/ada": { email: ADA, city: "Rome" } } }],
+  ["looked up its unique value", { reads: [UNIQUE] }],
+])("a plan reports an object if a held user %s", (_, request) => {
+  const planFor = (held: string) => {
+    const stored = new StoredHistory();
+    stored.add([{ writes: { "user/ada": { email: ADA }, "user/bob": {}, [UNIQUE]: "ada" } }]);
+    stored.add([{ principal: "user:eve", ...request }]);
+    stored.add([{ principal: "user:cy", writes: { "note/1": {} } }]);
+    stored.add([{ writes: { "user/ada": null, "user/bob": null, [UNIQUE]: null } }]);
+    const targets = [
+      { object: "user/ada", through: "writes" in request ? 2 : 1 },
+      { object: "user/bob", through: 1 },
+    ];
+    return stored.erase(targets, [], [held]);
+  };
+  expect(planFor("user:eve").held).toEqual([{ object: "user/ada", principal: "user:eve" }]);
+  expect(JSON.stringify(planFor("user:cy"))).not.toMatch(/held|user:cy/);
+});
 
 test("an erasure takes the values with their copies, and leaves the rest and who did what", async () => {
   const stored = withAda();

@@ -9,8 +9,8 @@ import {
   ErasureTree,
   runErasureJob,
   type StateReplicaDurable,
-  summarize,
   SweepHost,
+  summarize,
 } from "@redoubt/protocol";
 import {
   type Batch,
@@ -18,15 +18,15 @@ import {
   contentOf,
   type DecidedBatch,
   type Digest,
-  encodeBatch,
   type ErasurePlan,
   type ErasureTarget,
+  encodeBatch,
   type HistoryQuestion,
   type HistoryRead,
   type HistoryRecords,
   LISTED_OBJECTS_MAX,
-  readErasurePlan,
   type RequestId,
+  readErasurePlan,
   type StoredVersion,
   ZERO_DIGEST,
 } from "@redoubt/shared";
@@ -84,7 +84,11 @@ export class StoredHistory {
   }
 
   /** Plans and carries out an erasure with the replicas' own code. */
-  erase(objects: readonly ErasureTarget[], principals: readonly string[] = []): ErasurePlan {
+  erase(
+    objects: readonly ErasureTarget[],
+    principals: readonly string[] = [],
+    heldPrincipals: readonly string[] = [],
+  ): ErasurePlan {
     const applied = (slot: number, decision: object) =>
       ({ kind: "applied", slot: { slot, at: 0, decisions: [decision] } }) as StateReplicaDurable;
     const records = this.#batches.flatMap(({ batch, digest, requestId, slot }): StateReplicaDurable[] => [
@@ -103,7 +107,7 @@ export class StoredHistory {
       }
     };
     const number = this.#roots.length + 1;
-    const order = { id: `erasure-${number}`, objects, principals };
+    const order = { id: `erasure-${number}`, objects, principals, heldPrincipals };
     const terms = { order, number, at: ERASED_AT, slot: this.#slot, base: null };
     const { plan } = run({ kind: "plan", terms, through: records.length, abandoned: [] }) as { plan: Uint8Array };
     const through = records.push(applied(this.#slot, { kind: "erased", number, plan }));

@@ -43,7 +43,7 @@ beforeEach(async () => {
     windowMs: DAY_MS,
     database: manager.database,
     incidents: manager.incidents,
-    copies: { holdsOn: async () => [] },
+    copies: { holdsOn: async () => [], involvedBy: async () => [] },
     effects: { keysNeeded: async () => [] },
   });
 });

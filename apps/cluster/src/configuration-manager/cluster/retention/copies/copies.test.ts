@@ -124,6 +124,17 @@ test("a request that awaits review holds only the objects that it is about", asy
   expect(holds.map(({ hold }) => hold.keeps)).toEqual(["patient/carl", "patient/dora"]);
 });
 
+test("a user's rejected requests involve the objects that they are about", async () => {
+  await reject({ id: "gus" }, { client: "user:eve" });
+  await reject({ id: "x", email: "hal2@example.org" }, { client: "user:eve" });
+  await reject({ id: "ida" }, { client: "user:bob" });
+  const targets = ["gus", "hal", "ida"].flatMap((id) => scopeOf(id).targets);
+  expect(await clusterWith().copies.involvedBy(["user:eve"], targets)).toEqual([
+    { object: "patient/gus", principal: "user:eve" },
+    { object: "patient/hal", principal: "user:eve" },
+  ]);
+});
+
 test("a node that is down does not delay the replicas, but the erasure does not end without its logs", async () => {
   const { copies } = clusterWith("down");
   await copies.erase(scopeOf("finn"), { isFinal: false });

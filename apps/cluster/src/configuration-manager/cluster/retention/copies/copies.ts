@@ -4,7 +4,7 @@
  */
 import { type ContractJson, PAYLOAD_TYPE } from "@redoubt/application/internal";
 import type { ManagerStore } from "@redoubt/database";
-import { type Horizon, type RequestId, userPrincipal } from "@redoubt/shared";
+import { type Horizon, type Involvement, type RequestId, userPrincipal } from "@redoubt/shared";
 import { eraseLogs, LOG_REQUESTS_MAX, type LogErasure } from "../../../../node-agent/requests/erase-logs.ts";
 import type { Mailbox } from "../../../alerts/senders/mailbox.ts";
 import { AdministrationError } from "../../../api/actor.ts";
@@ -91,6 +91,19 @@ export class Copies {
       holds.push({ hold, covers: ({ object }) => kept.includes(object) });
     }
     return holds;
+  }
+
+  /** The targets that rejected requests of these principals are about, because erasing a target removes such requests. */
+  async involvedBy(principals: readonly string[], targets: readonly Target[]): Promise<Involvement[]> {
+    const involved: Involvement[] = [];
+    const objects = new Set(targets.map(({ object }) => object));
+    let identifiers: Map<string, string> | undefined;
+    for await (const row of this.#store.copies.sentBy(principals)) {
+      identifiers ??= await this.#identifiersOf(targets);
+      for (const object of objectsIn(row, this.#parts.applications.contracts, identifiers))
+        if (objects.delete(object)) involved.push({ object, principal: row.client as string });
+    }
+    return involved;
   }
 
   async count(scope: CopyScope): Promise<CopyCounts> {

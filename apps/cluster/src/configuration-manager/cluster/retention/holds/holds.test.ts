@@ -25,6 +25,7 @@ function cluster() {
   const settings = new Map<string, unknown>();
   const groups: object[] = [];
   const reports: { id: string; kind: string; title: string; openedAt: Date }[] = [];
+  const rejected: { object: string; principal: string }[] = [];
   const open = new Set<string>();
   const store = {
     settings: {
@@ -39,7 +40,10 @@ function cluster() {
       windowMs: DAY_MS,
       database: { answering: (work) => work(store) },
       incidents: { report: async ({ key }) => void open.add(key), close: async (key) => void open.delete(key) },
-      copies: { holdsOn: async () => [] },
+      copies: {
+        holdsOn: async () => [],
+        involvedBy: async (principals) => rejected.filter(({ principal }) => principals.includes(principal)),
+      },
       effects: { keysNeeded: async () => [] },
     });
   const holds = start();
@@ -47,6 +51,7 @@ function cluster() {
     holds,
     start,
     open,
+    rejected,
     reports,
     settings,
     incident(headline: { about?: string; path?: string; topics: string[] }, subjects: string[] = []) {
@@ -119,12 +124,31 @@ describe("an administrator's hold", () => {
     await expect(holds.lift(id as string, ADMIN)).rejects.toThrow("There is no hold 1");
   });
 
+  test("on a user keeps the objects that their verified and rejected requests involve, until it is lifted", async () => {
+    const { holds, rejected } = cluster();
+    const { id } = await place(holds, { users: ["eve"] });
+    holds.involve([{ object: "user/ada", principal: "user:eve" }]);
+    rejected.push({ object: "user/bob", principal: "user:eve" }, { object: "user/cy", principal: "user:bob" });
+    const held = async () => [...(await holds.on(["ada", "bob", "cy"].map((user) => deleted(`user/${user}`)))).keys()];
+    expect([await holds.users(), await held()]).toEqual([["user:eve"], ["user/ada", "user/bob"]]);
+    await holds.lift(id as string, ADMIN);
+    expect([await holds.users(), await held()]).toEqual([[], []]);
+  });
+
+  test("is refused if all holds together would name more than 10 000 users", async () => {
+    const { holds } = cluster();
+    const users = (hold: number) => Array.from({ length: 1_000 }, (_, index) => `u${hold}-${index}`);
+    for (let hold = 0; hold < 10; hold++) await place(holds, { users: users(hold) });
+    await place(holds, { users: ["u0-0"] });
+    await expect(place(holds, { users: ["eve"] })).rejects.toThrow("users: all holds together may name 10000");
+  });
+
   test("is not lost when two are placed at once", async () => {
     const { holds } = cluster();
     await Promise.all([place(holds, { all: true }), place(holds, { users: ["ada"] })]);
     expect((await holds.list()).map(({ id, keeps }) => `${id} ${keeps}`)).toEqual([
       "1 everything",
-      "2 the data of user:ada",
+      "2 the data of user:ada, and the objects that their requests involve",
     ]);
   });
 

@@ -5,6 +5,7 @@
 import { isOutboxType, isReserved } from "@redoubt/application/internal";
 import type { ManagerStore } from "@redoubt/database";
 import { UNUSUAL_DELETIONS } from "@redoubt/protocol";
+import type { Involvement } from "@redoubt/shared";
 import { serialQueue } from "../../../../runtime/async/promises.ts";
 import { type Actor, AdministrationError } from "../../../api/actor.ts";
 import type { Effects } from "../../../effects/effects.ts";
@@ -13,13 +14,24 @@ import { IncidentReconciler } from "../../../incidents/records/reconciler.ts";
 import type { Finding } from "../../../overview/health/finding.ts";
 import { countDeletions, DAY_MS } from "./deletion-rate.ts";
 import { evidenceHolds, type IncidentStore } from "./evidence.ts";
-import { burstHold, describeBurst, type NewHold, placedHold, type StoredHolds, storedSchema } from "./placed.ts";
+import {
+  burstHold,
+  describeBurst,
+  type Involved,
+  type NewHold,
+  placedHold,
+  type StoredHolds,
+  storedSchema,
+  usersHeldBy,
+} from "./placed.ts";
 import { isoOf } from "./scope.ts";
 import type { ActiveHold, Erasable, Hold, ListedHold, WaitingErasure } from "./types.ts";
 
 const SETTING = "holds";
 /** Holds that administrators have placed. @limit Retention */
 const HOLDS_MAX = 1_000;
+/** End users that all holds name together. @limit Retention */
+const HELD_USERS_MAX = 10_000;
 /** A hold is reported this long before it delays erasure or retention, or a quarter of their period if that is less. @limit Retention */
 const HOLD_WARNING_MS = 7 * DAY_MS;
 
@@ -30,7 +42,10 @@ export interface HoldsParts {
   readonly database: { answering<Result>(work: (store: Store) => Promise<Result>): Promise<Result> };
   readonly incidents: Pick<Incidents, "report" | "close">;
   readonly effects: Pick<Effects, "keysNeeded">;
-  readonly copies: { holdsOn(erasables: readonly Erasable[]): Promise<ActiveHold[]> };
+  readonly copies: {
+    holdsOn(erasables: readonly Erasable[]): Promise<ActiveHold[]>;
+    involvedBy(principals: readonly string[], erasables: readonly Erasable[]): Promise<Involvement[]>;
+  };
 }
 
 export const isDeadlineNear = (dueAt: number, periodMs: number): boolean =>
@@ -54,6 +69,8 @@ export class Holds {
   readonly #parts: HoldsParts;
   readonly #reconciler: IncidentReconciler;
   readonly #serially = serialQueue();
+  /** This is not stored, because the plan of every erasure finds it again. */
+  readonly #involved = new Map<string, Set<string>>();
   #waiting: readonly WaitingErasure[] = [];
   #findings: Finding[] = [];
 
@@ -71,12 +88,25 @@ export class Holds {
   async on(erasables: readonly Erasable[]): Promise<Map<string, Hold>> {
     const held = new Map<string, Hold>();
     if (erasables.length === 0) return held;
-    const active = [...(await this.#active()), UNDELIVERED, ...(await this.#parts.copies.holdsOn(erasables))];
+    const { copies } = this.#parts;
+    const users = await this.users();
+    if (users.length > 0) this.involve(await copies.involvedBy(users, erasables));
+    const active = [...(await this.#active()), UNDELIVERED, ...(await copies.holdsOn(erasables))];
     for (const erasable of erasables) {
       const hold = active.find(({ covers }) => covers(erasable))?.hold;
       if (hold) held.set(erasable.object, hold);
     }
     return held;
+  }
+
+  /** The principals that administrators hold. No erasure may take a request that one of them has sent. */
+  async users(): Promise<string[]> {
+    return usersHeldBy((await this.#read()).placed);
+  }
+
+  /** Holds each object for as long as its principal is held. */
+  involve(involvements: readonly Involvement[]): void {
+    for (const { object, principal } of involvements) this.#involved.getOrInsert(principal, new Set()).add(object);
   }
 
   /** What retention must respect, oldest first. Rejects like {@link on}. */
@@ -139,7 +169,12 @@ export class Holds {
         throw new AdministrationError("refused", `There are ${HOLDS_MAX} holds. Lift or combine some of them first.`);
       const last = stored.last + 1;
       const hold = { id: String(last), by, at: Date.now(), reason, objects, users, historyFrom: from };
-      return { ...stored, last, placed: [...stored.placed, hold] };
+      const placed = [...stored.placed, hold];
+      if (usersHeldBy(placed).length > HELD_USERS_MAX) {
+        const text = `users: all holds together may name ${HELD_USERS_MAX} end users. Lift some, or hold all data.`;
+        throw new AdministrationError("refused", text, "users");
+      }
+      return { ...stored, last, placed };
     });
     return placedHold(placed.at(-1) as (typeof placed)[number]).hold;
   }
@@ -147,13 +182,15 @@ export class Holds {
   /** Lifting the hold on unusual deletions accepts them as genuine, and resolves their incident. */
   async lift(id: string, { name }: Pick<Actor, "name">): Promise<Hold> {
     let lifted: Hold | undefined;
-    await this.#change(name, (stored) => {
+    const left = await this.#change(name, (stored) => {
       const { placed, burst, tally } = stored;
       lifted = activeOf(stored).find(({ hold }) => hold.id === id)?.hold;
       if (!lifted) throw new AdministrationError("not-found", `There is no hold ${id}. It may have been lifted.`, "id");
       if (burst?.id !== id) return { ...stored, placed: placed.filter((each) => each.id !== id) };
       return { ...stored, burst: null, tally: { ...tally, accepted: { at: Date.now(), count: burst.count } } };
     });
+    for (const user of new Set(this.#involved.keys()).difference(new Set(usersHeldBy(left.placed))))
+      this.#involved.delete(user);
     return lifted as Hold;
   }
 
@@ -183,7 +220,7 @@ export class Holds {
   async #active(): Promise<ActiveHold[]> {
     const { database, windowMs } = this.#parts;
     const evidence = await database.answering((store) => evidenceHolds(store, windowMs));
-    return [...activeOf(await this.#read()), ...evidence];
+    return [...activeOf(await this.#read(), this.#involved), ...evidence];
   }
 
   async #ofScheduled(): Promise<Hold[]> {
@@ -199,8 +236,8 @@ export class Holds {
   }
 }
 
-const activeOf = ({ placed, burst }: StoredHolds): ActiveHold[] => [
-  ...placed.map(placedHold),
+const activeOf = ({ placed, burst }: StoredHolds, involved?: Involved): ActiveHold[] => [
+  ...placed.map((each) => placedHold(each, involved)),
   ...(burst ? [burstHold(burst)] : []),
 ];
 

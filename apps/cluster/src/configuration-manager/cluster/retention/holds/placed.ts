@@ -64,17 +64,24 @@ export function describeNames({ objects, users }: Pick<PlacedHold, "objects" | "
   return names.length === 0 ? "everything" : names.slice(0, NAMES_SHOWN).join(", ") + more;
 }
 
-export function placedHold(placed: PlacedHold): ActiveHold {
+/** By held principal: objects of others whose erasure would also erase requests of that principal. */
+export type Involved = ReadonlyMap<string, ReadonlySet<string>>;
+
+export const usersHeldBy = (placed: readonly PlacedHold[]): string[] => [
+  ...new Set(placed.flatMap(({ users }) => users)),
+];
+
+export function placedHold(placed: PlacedHold, involved?: Involved): ActiveHold {
   const { id, by, at, reason, users, historyFrom } = placed;
   const objects = new Set(placed.objects);
   const text = `${by} has placed hold ${id}: ${reason}`;
-  const keeps = describeNames(placed);
+  const keeps = describeNames(placed) + (users.length > 0 ? ", and the objects that their requests involve" : "");
   return {
     hold: { id, reason: "administrator", text, keeps, historyFrom, path: HOLDS_PATH, since: isoOf(at) },
     covers: (erasable) =>
       objects.size + users.length === 0 ||
       objects.has(erasable.object) ||
-      users.some((user) => isOfUser(erasable, user)),
+      users.some((user) => isOfUser(erasable, user) || involved?.get(user)?.has(erasable.object)),
   };
 }
 
