@@ -64,4 +64,5 @@ export const SLOW_UNIT_TESTS = [
   "packages/simulator/src/worlds/rival-creations.test.ts",
   "packages/simulator/src/worlds/worlds.test.ts",
   "tooling/docs/reference/pages.test.ts",
+  "tooling/test/inspector/session.test.ts",
 ];

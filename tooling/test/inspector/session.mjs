@@ -2,7 +2,7 @@
 import { once } from "node:events";
 
 export const INSPECTOR_LIMIT_MS = 30_000;
-/** Frees the inspector's port for the next process. The call waits until this connection is closed. */
+/** Closes the connection, and frees the inspector's port for the next process. */
 const CLOSE = 'void setImmediate(() => process.getBuiltinModule("node:inspector").close())';
 
 /**
@@ -26,7 +26,8 @@ export async function evaluate(url, expression, methods = []) {
   const data = await post("Runtime.evaluate", { expression, awaitPromise: true, returnByValue: true });
   const { result } = JSON.parse(data);
   if (result?.result.value === undefined) throw new Error(`the expression has no value: ${data}`);
-  await Promise.race([post("Runtime.evaluate", { expression: CLOSE }), once(socket, "close")]);
-  socket.close();
+  // Only the inspected process closes the connection, because Node.js can crash if both ends close it at once.
+  socket.send(JSON.stringify({ id: ++id, method: "Runtime.evaluate", params: { expression: CLOSE } }));
+  await once(socket, "close", { signal });
   return result.result.value;
 }
