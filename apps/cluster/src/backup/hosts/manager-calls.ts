@@ -12,6 +12,8 @@ import { packGeneral, unpackGeneral } from "../../runtime/record-codec.ts";
 const TIMEOUT_MS = 10_000;
 /** The manager gets this much longer, to report that an agent did not answer. */
 const RELAY_MS = 3_000;
+/** A standby manager drops a new connection if the active one is slow to accept it, which must not end a backup. */
+const CONNECTIONS_PER_CALL = 3;
 
 /** The manager itself failed, which is no node's fault. */
 export class ManagerError extends RefusedError {}
@@ -60,7 +62,12 @@ export class ManagerCalls {
     this.#connections.destroy();
   }
 
-  async #post(body: Buffer, timeout: number, signal?: AbortSignal): Promise<{ status: number; reply: Buffer }> {
+  async #post(
+    body: Buffer,
+    timeout: number,
+    signal?: AbortSignal,
+    connectionsLeft = CONNECTIONS_PER_CALL,
+  ): Promise<{ status: number; reply: Buffer }> {
     const sent = request({
       host: "127.0.0.1",
       port: this.#port,
@@ -77,9 +84,10 @@ export class ManagerCalls {
       );
       return { status: response.statusCode ?? 0, reply: await buffer(response) };
     } catch (error) {
-      // The manager has closed an idle connection just now. Every operation may be repeated.
-      if (sent.reusedSocket && (error as NodeJS.ErrnoException).code === "ECONNRESET")
-        return this.#post(body, timeout, signal);
+      // Every operation may be repeated. An idle connection that has just been closed does not count as an attempt.
+      const left = sent.reusedSocket ? connectionsLeft : connectionsLeft - 1;
+      const isDropped = ["ECONNRESET", "EPIPE"].includes((error as NodeJS.ErrnoException).code ?? "");
+      if (isDropped && left > 0) return this.#post(body, timeout, signal, left);
       throw error;
     } finally {
       clearTimeout(timer);
