@@ -44,8 +44,9 @@ export const scripts = {
       does: "Runs a temporary cluster with the bank and a demo client until Ctrl-C. No data is kept.",
     },
   },
+  // The console's build generates the types of its pages.
   check: {
-    prepares: "no-console",
+    prepares: "all",
     program: ["tooling/check/check-command.mjs"],
     about: {
       does: "Checks formatting, lint rules, the reference pages and types, and runs the unit tests. Every step runs even if one fails.",
@@ -70,7 +71,7 @@ export const scripts = {
     about: { does: "Checks the lint rules, and that the reference pages are current." },
   },
   typecheck: {
-    prepares: "no-console",
+    prepares: "all",
     program: ["tooling/check/check-command.mjs", "types"],
     about: { does: "Type-checks all packages, tests and tools." },
   },
