@@ -9,8 +9,19 @@ type Program = Component | "console";
 /** Node.js refuses to start with an unknown V8 flag, so versions newer than this run with their defaults. */
 const NEWEST_TRIED = 26;
 
-/** Parallel GC threads only contend with each other when there are more processes than cores. */
-const OF_ALL = ["--single-threaded-gc", "--v8-pool-size=1"];
+/**
+ * Parallel GC threads only contend with each other when there are more processes than cores. Marking must still have a thread,
+ * so `--single-threaded-gc` will not do. Without one it takes seconds, in which V8 frees nothing and the young generation grows
+ * to many times its limit.
+ */
+const OF_ALL = [
+  "--v8-pool-size=1",
+  "--no-parallel-scavenge",
+  "--no-parallel-compaction",
+  "--no-parallel-pointer-update",
+  "--no-concurrent-sweeping",
+  "--no-concurrent-array-buffer-sweeping",
+];
 /** A busy server's heap grows to this multiple of its live objects before it is collected. Less costs CPU time. */
 export const HEAP_GROWTH = 2.25;
 /** Keeps compiled code and heap space through short idle periods; `tidy.ts` frees memory later. */
