@@ -84,6 +84,14 @@ check("a host name chooses the cell, and a key works only in its own", [started]
   expect((await deposit(tenant("unknown", first), 1)).status).toBe(404);
 });
 
+check("the proxy's timeouts keep an idle connection open for as long as clients are told", [started], async () => {
+  const { headers } = await ask(tenant("acme", first), "balance", { customer: 99 });
+  const announced = Number(/timeout=(\d+)/.exec(`${headers["keep-alive"]}`)?.[1]);
+  const configuration = readFileSync(file("cells.cfg"), "utf8");
+  for (const name of ["http-keep-alive", "client"])
+    expect(Number(new RegExp(`timeout ${name} (\\d+)s`).exec(configuration)?.[1]), name).toBeGreaterThan(announced);
+});
+
 const measured = check(
   "each regulator and replica does at most 0.6 of the work of one cluster",
   [started],
