@@ -84,7 +84,7 @@ check("a host name chooses the cell, and a key works only in its own", [started]
   expect((await deposit(tenant("unknown", first), 1)).status).toBe(404);
 });
 
-check("the proxy's timeouts keep an idle connection open for as long as clients are told", [started], async () => {
+check("the proxy's idle timeouts exceed the one in the Keep-Alive header", [started], async () => {
   const { headers } = await ask(tenant("acme", first), "balance", { customer: 99 });
   const announced = Number(/timeout=(\d+)/.exec(`${headers["keep-alive"]}`)?.[1]);
   const configuration = readFileSync(file("cells.cfg"), "utf8");
