@@ -10,7 +10,7 @@ import { dataLayout } from "../../runtime/data-layout.ts";
 import { packGeneral } from "../../runtime/record-codec.ts";
 import { ManagerCalls } from "./manager-calls.ts";
 
-/** The port drops its first connections, as a standby manager does when the active one is slow to accept them. */
+/** The port drops its first connections, as a standby manager does when another manager becomes active. */
 async function askThrough(drops: number): Promise<string> {
   const server = createServer((_request, response) => response.end(packGeneral("memory")));
   server.on("connection", (socket) => drops-- > 0 && socket.destroy());

@@ -12,7 +12,7 @@ import { packGeneral, unpackGeneral } from "../../runtime/record-codec.ts";
 const TIMEOUT_MS = 10_000;
 /** The manager gets this much longer, to report that an agent did not answer. */
 const RELAY_MS = 3_000;
-/** A standby manager drops a new connection if the active one is slow to accept it, which must not end a backup. */
+/** A standby manager drops its connections when another manager becomes active, which must not end a backup. */
 const CONNECTIONS_PER_CALL = 3;
 
 /** The manager itself failed, which is no node's fault. */

@@ -2,11 +2,13 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { TLSSocket } from "node:tls";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";
 import { freePort } from "../../../adapters/testing/free-port.ts";
 import { createTestAuthority } from "../../../adapters/testing/test-authority.ts";
 import { acceptForwarded, forwardAdministration, type RelayParts } from "./administration-relay.ts";
+import { LEASE_MS } from "./lease.ts";
 
 const MANAGER = "configuration-manager";
 const BODY = "x".repeat(2_000_000);
@@ -36,6 +38,13 @@ async function callThrough(backup: string, active: string, target: string | unde
 
 test("a backup's administration port leads to the active manager", async () => {
   expect((await callThrough(MANAGER, MANAGER, "127.0.0.1")).length).toBe(BODY.length);
+});
+
+test("both ends wait for a handshake as long as a paused manager keeps its lease", async () => {
+  const setTimeout = vi.spyOn(TLSSocket.prototype, "setTimeout");
+  onTestFinished(() => setTimeout.mockRestore());
+  await callThrough(MANAGER, MANAGER, "127.0.0.1");
+  expect(setTimeout.mock.calls.map(([ms]) => ms).filter((ms) => ms > 0)).toEqual([LEASE_MS, LEASE_MS]);
 });
 
 test.each([

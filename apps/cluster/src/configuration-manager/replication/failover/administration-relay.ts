@@ -9,9 +9,11 @@ import { connect as connectTls, createServer as createTlsServer, type TLSSocket 
 import { type LinkIdentity, Revocations } from "../../../adapters/link/index.ts";
 import { identifyPeer, secureContextOptions } from "../../../adapters/link/tls.ts";
 import { succeeds } from "../../../adapters/try-or.ts";
+import { LEASE_MS } from "./lease.ts";
 
 const LOOPBACK = "127.0.0.1";
-const CONNECT_TIMEOUT_MS = 2_000;
+/** A manager that pauses for less than its lease is still the active one, so its callers wait for it. */
+const CONNECT_TIMEOUT_MS = LEASE_MS;
 const KEEP_ALIVE_DELAY_MS = 10_000;
 const CONNECTIONS_MAX = 1_024;
 

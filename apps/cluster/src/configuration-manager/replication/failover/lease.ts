@@ -17,7 +17,8 @@ interface LeaseTimes {
   readonly preferenceMs: number;
 }
 
-const TIMES: LeaseTimes = { lastsMs: 8_000, marginMs: 1_000, renewMs: 1_000, pollMs: 500, preferenceMs: 3_000 };
+export const LEASE_MS = 8_000;
+const TIMES: LeaseTimes = { lastsMs: LEASE_MS, marginMs: 1_000, renewMs: 1_000, pollMs: 500, preferenceMs: 3_000 };
 const PRUNE_EVERY_RENEWALS = 60;
 
 export interface LeaseParts {
