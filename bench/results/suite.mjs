@@ -13,8 +13,8 @@
 export const SUITE = {
   requests: { script: "bench", flags: "--peers --seconds 3 --warm-up 60" },
   paper: { script: "bench", flags: "--paper", image: "evaluation.svg" },
-  // Journals grow and shrink by segments of 8 MiB. In a run a tenth as long, these steps move the result by a quarter.
-  disk: { script: "bench:retention", flags: "--only growth --requests 3000000" },
+  // Journals grow and shrink by segments of 8 MiB. With 300 000 requests, these steps move the result by a quarter.
+  disk: { script: "bench:retention", flags: "--only growth" },
   rows: { script: "bench", flags: "--rows 100000 --maintenance" },
   idle: { script: "bench", flags: "--idle --requests 10000" },
   conflicts: { script: "bench:conflicts", flags: "" },
