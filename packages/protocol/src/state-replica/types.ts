@@ -90,7 +90,7 @@ export interface ReplicaMemory {
   readonly filterBytes?: number;
   /** Store reads in one step after which derived reads wait for the next. */
   readonly coldReadsMax?: number;
-  /** Recently used verified changes. */
+  /** Recently used verified changes. The versions that they replaced take as much again. */
   readonly recordBytesMax: number;
 }
 

@@ -232,6 +232,8 @@ export class HorizonKeeper {
   /** Also called at a start. */
   continueFrom({ store, erasures }: Replica, base: JournalBase, manifest: SnapshotManifest): void {
     store.snapshot = new Snapshot(base, manifest, store.snapshot);
+    // A value that the horizon has passed must not be served from memory either.
+    store.objects.forgetReplaced();
     erasures.noteDecided(base.horizon.erasedBefore ?? 0, 0);
     for (const slot of this.marks.keys()) if (slot <= base.horizon.slot) this.marks.delete(slot);
   }

@@ -54,6 +54,11 @@ export class ObjectStore {
   #verified: VerifiedState;
   /** Newest verified versions of hot objects. */
   readonly #heads: RecentlyUsed<string, Head>;
+  /**
+   * The versions that were replaced last, by C1. A query that has waited needs the old version of every row that has changed
+   * since its read point. Without this cache each would be read from the disk, so a replica that fell behind would slow down.
+   */
+  readonly #replaced: RecentlyUsed<Digest, StoredVersion>;
   /** Versions of undecided changes, oldest first. */
   readonly #pending = new Map<string, PendingVersion[]>();
   #coldReads = 0;
@@ -62,6 +67,7 @@ export class ObjectStore {
     this.#hasher = hasher;
     this.#verified = verified;
     this.#heads = new RecentlyUsed(memory.headBytesMax);
+    this.#replaced = new RecentlyUsed(memory.recordBytesMax);
     this.#coldReadsMax = memory.coldReadsMax ?? COLD_READS_MAX;
   }
 
@@ -72,7 +78,17 @@ export class ObjectStore {
   /** Only while no version is pending. */
   restore(verified: VerifiedState): void {
     this.#heads.trim(0);
+    this.forgetReplaced();
     this.#verified = verified;
+  }
+
+  /** The version with this C1, if a newer one was verified a short time ago. */
+  replaced(c1: Digest): StoredVersion | undefined {
+    return this.#replaced.get(c1);
+  }
+
+  forgetReplaced(): void {
+    this.#replaced.trim(0);
   }
 
   /** True once this step has used up its store reads. */
@@ -107,6 +123,7 @@ export class ObjectStore {
   /** Call at the end of a step. Evicts cached versions beyond the budget. */
   trim(): void {
     this.#heads.trim();
+    this.#replaced.trim();
     this.#coldReads = 0;
   }
 
@@ -147,6 +164,7 @@ export class ObjectStore {
     this.#verified.replace(before, head);
     // A cached object is always admitted, so no older version stays. Most new objects are not read soon.
     if (before && this.#heads.admits(object)) this.#heads.set(object, head, head.length);
+    if (before) this.#replaced.set(before.stored.c1, before.stored, before.length);
     return before?.stored;
   }
 

@@ -185,9 +185,10 @@ export class ReplicaStore {
     this.indexes.trim();
   }
 
-  /** Empties the cache, whose records may have been rewritten. */
+  /** Empties the caches of past values, whose records may have been rewritten. */
   forgetRecords(): void {
     this.#recent.trim(0);
+    this.objects.forgetReplaced();
   }
 
   #keep(number: RecordNumber, batch: StoredBatch): void {

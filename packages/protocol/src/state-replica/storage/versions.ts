@@ -14,6 +14,7 @@ import { type ChangeEntry, versionOf } from "./stored-batch.ts";
 const WALK_MAX = 512;
 
 const isVersion = (stored: StoredVersion, reference: VersionReference): boolean =>
+  stored.object === reference.object &&
   stored.number === reference.number &&
   stored.epoch === reference.epoch &&
   stored.c1 === reference.c1 &&
@@ -26,8 +27,9 @@ const isVersion = (stored: StoredVersion, reference: VersionReference): boolean 
 export function findVersion(store: ReplicaStore, reference: VersionReference, needs: Needs): Newest {
   const { object, number } = reference;
   if (number < 1) return { version: undefined };
-  const pending = store.objects.pendingOf(object).find((stored) => stored.number === number);
-  if (pending) return { version: isVersion(pending, reference) ? pending : undefined };
+  const known =
+    store.objects.pendingOf(object).find((stored) => stored.number === number) ?? store.objects.replaced(reference.c1);
+  if (known) return { version: isVersion(known, reference) ? known : undefined };
   let version = store.objects.verifiedHead(object)?.stored;
   for (let step = 0; version && version.number > number; step++) {
     if (step === WALK_MAX) return { version: undefined };
