@@ -84,7 +84,7 @@ export class Verification {
     const audits = auditOnReplicas(this.#parts, definition);
     let step = await audits.next();
     for (; !step.done; step = await audits.next())
-      yield `${found.title}: ${step.value} replicas are checking their pages`;
+      yield `${found.title}: waiting for ${step.value} of the replicas to check their pages`;
     const replicas = step.value;
     const results = replicas.map(({ result }) => result);
     const isUnchecked = results.includes("interrupted") || results.every((result) => result === "absent");
