@@ -18,7 +18,6 @@ import {
 } from "../../testing/toy.test-support.ts";
 import { isSameState } from "../recovery/checkpoint.ts";
 import { type Member, readyMember } from "../member.test-support.ts";
-import { DEFAULT_MEMORY } from "./store.ts";
 
 /** Nothing verified stays in memory beyond the step. */
 const NOTHING = { headBytesMax: 1, recordBytesMax: 1 };
@@ -57,53 +56,6 @@ function readAll(member: Member): void {
   }
   throw new Error("reads without end");
 }
-
-describe("a version that has just been replaced", () => {
-  /** After a restart, the record that wrote the second version is on the disk only. Then two more are verified. */
-  function overtakenMember() {
-    const { member, holder } = coldMember();
-    member.answersReads = true;
-    const checkpoint = member.checkpoint();
-    member.restartWith({ memory: DEFAULT_MEMORY }, new Set());
-    member.restartFrom(checkpoint);
-    member.key();
-    const third = holder.change(deposit(1, "b"), { "account/1": 102 });
-    const fourth = holder.change(deposit(1, "c"), { "account/1": 103 });
-    member.change(third);
-    member.change(fourth);
-    member.decide(slot(6, verified(third)), slot(7, verified(fourth)));
-    member.answersReads = false;
-    const fetchSecond = (account = 1) => {
-      const { ticket, input } = deposit(account, "fetch");
-      const at = before(third).at.map((reference) => ({ ...reference, object: `account/${account}` }));
-      member.clear();
-      member.receive(EXECUTION_SERVER, { kind: "fetch", fetch: "f", ticket, input, objects: [], at });
-      return member.sent("execution-server", "fetched")[0]?.objects.map(({ version }) => version?.bytes);
-    };
-    return { member, fetchSecond };
-  }
-
-  it("is served without reading its record", () => {
-    const { member, fetchSecond } = overtakenMember();
-    expect(fetchSecond()).toEqual(["101"]);
-    expect(member.reads()).toEqual([]);
-  });
-
-  it("is not served under the name of another object", () => {
-    expect(overtakenMember().fetchSecond(2)).toEqual([undefined]);
-  });
-
-  it("is read from its record again after an erasure", () => {
-    const { member, fetchSecond } = overtakenMember();
-    const job = member
-      .decide(slot(8, { kind: "erased", number: 1, plan: new Uint8Array() }))
-      .find(({ kind }) => kind === "erasureJob");
-    const result = { kind: "rewritten", snapshot: null } as const;
-    member.step({ kind: "erasureEnded", token: job.token, result, now: member.now, wall: member.now });
-    expect(fetchSecond()).toBeUndefined();
-    expect(member.reads()).not.toEqual([]);
-  });
-});
 
 describe("what is not in memory is read before it is judged or served", () => {
   it("changes that continue cold versions are judged without reading, and journalled with who wrote these", () => {

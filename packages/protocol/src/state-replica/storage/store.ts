@@ -77,7 +77,6 @@ export class ReplicaStore {
   readonly #insertions = new Map<StoredBatch, Insertion>();
   readonly #recent: RecentlyUsed<RecordNumber, StoredBatch>;
   readonly #recentByDigest = new Map<Digest, StoredBatch>();
-
   readonly #recentFences = new RecentKeys<RequestId>(FENCES_MAX);
   verifiedDigests = new RecentKeys<Digest>(VERIFIED_DIGESTS_MAX);
   /** Replaces the records before its base. Undefined while the journal holds the whole history. */
