@@ -16,6 +16,8 @@ type Row = { id: string; component: string; state: string; toCount: number; star
 class World extends InstantCluster {
   readonly counts: Record<string, number>;
   readonly plans: Row[] = [];
+  /** Who set each degree last. */
+  readonly deciders: Record<string, object> = {};
   /** What every change waits for. */
   wait: string | undefined;
   isDatabaseDown = false;
@@ -29,10 +31,11 @@ class World extends InstantCluster {
   }
 
   get #store() {
-    const { counts, plans } = this;
+    const { counts, plans, deciders } = this;
     const plan = (id: string) => plans.find((row) => row.id === id);
     return {
-      list: () => SERVER_COMPONENTS.map((component) => ({ component, wanted: counts[component] ?? 0 })),
+      list: () =>
+        SERVER_COMPONENTS.map((component) => ({ ...deciders[component], component, wanted: counts[component] ?? 0 })),
       get: () => ({ version: 0 }),
       change: (component: string, _version: number, decision: { wanted: number }) =>
         Object.assign(counts, { [component]: decision.wanted }),
@@ -41,9 +44,10 @@ class World extends InstantCluster {
       lastApplied: () => plans.findLast(({ startedAt }) => startedAt !== null),
       runningPlans: () => plans.filter(({ state }) => state === "running"),
       changePlan: (id: string, _from: string[], change: object) => Object.assign(plan(id) ?? {}, change),
-      apply: (row: Row) => {
+      apply: (row: Row, decision: object) => {
         if (this.isDatabaseDown) throw new Error("the database is down");
         counts[row.component] = row.toCount;
+        deciders[row.component] = decision;
         return { ok: true, value: Object.assign(row, { state: "running", startedAt: new Date() }) };
       },
     };
@@ -178,6 +182,14 @@ describe("a group that shrinks", () => {
     await world.finish();
     expect(leaving).toContain("state-replica-2");
     expect(leaving.filter((server) => world.membership.find(server))).toEqual([]);
+  });
+
+  it("keeps its surge servers, under the next manager too, without fetching their history", async () => {
+    const world = await new World({ "state-replica": 3 }).startManager();
+    await world.degrees.surge.begin("state-replica");
+    await world.finish();
+    await world.startManager();
+    expect(world.degrees.surge.withoutHistory).toEqual(["state-replica-4", "state-replica-5"]);
   });
 
   it("loses its surge servers again, whatever their numbers", async () => {

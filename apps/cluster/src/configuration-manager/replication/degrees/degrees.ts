@@ -110,6 +110,7 @@ export class Degrees {
         serversOf(await this.plans.lastApplied(component, "persistently"), "stop"),
       );
     }
+    await this.surge.open(degrees);
     if (missing.length > 0) await this.place();
     else this.#placement.wantRows(degrees);
     this.#jobs.open();

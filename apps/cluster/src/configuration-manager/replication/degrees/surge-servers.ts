@@ -4,7 +4,7 @@
  */
 import type { ManagerOpening } from "@redoubt/database";
 import { keepsState, type ServerComponent } from "@redoubt/protocol";
-import type { ServerName } from "@redoubt/shared";
+import { SERVER_COMPONENTS, type ServerName } from "@redoubt/shared";
 import type { Actor } from "../../api/actor.ts";
 import { serversOf } from "./degree-run.ts";
 import type { Degrees } from "./degrees.ts";
@@ -30,11 +30,17 @@ export class SurgeServers {
     this.#components = new Set(those.map(({ component }) => component));
   }
 
+  /** Finds those that an earlier manager added. A rejuvenation may replace the manager while they are still needed. */
+  async open(rows: ManagerOpening["degrees"]): Promise<void> {
+    this.take(rows);
+    for (const component of SERVER_COMPONENTS.filter((each) => this.has(each)))
+      this.#added.set(component, serversOf(await this.#degrees.plans.lastApplied(component, "persistently"), "start"));
+  }
+
   has(component: ServerComponent): boolean {
     return this.#components.has(component);
   }
 
-  /** Those that an earlier manager added are treated like regular servers. */
   serversOf(component: ServerComponent): readonly ServerName[] {
     return this.has(component) ? (this.#added.get(component) ?? []) : [];
   }
