@@ -22,6 +22,8 @@ export class IndexUpkeep {
   /** Undefined once it is closed, so that a listener does not keep a replaced core in memory. */
   #parts: IndexUpkeepParts | undefined;
   #last = { building: 0, damaged: 0 };
+  /** The objects that finished builds have read. */
+  #scannedBefore = 0;
 
   constructor(parts: IndexUpkeepParts) {
     this.#parts = parts;
@@ -51,6 +53,11 @@ export class IndexUpkeep {
     return [...(applications?.ready ?? [])].some(isBuilt) ? loaded.filter(isBuilt) : loaded;
   }
 
+  /** For health reports. */
+  counters({ localIndexes: { building, scanned } }: StateReplica): Record<string, number> {
+    return { indexesBuilding: building, indexedObjects: scanned - this.#scannedBefore };
+  }
+
   async list({ token, prefix, after }: ListKeysEffect): Promise<void> {
     while (this.#parts) {
       const { store, driver, server } = this.#parts;
@@ -76,7 +83,8 @@ export class IndexUpkeep {
     this.#last = now;
     if (now.damaged > before.damaged) server.log.warn("an index was damaged, and is being built again");
     if (now.building > 0 || before.building === 0) return;
-    server.log.info({ objects: now.scanned }, "the indexes are built");
+    server.log.info({ objects: now.scanned - this.#scannedBefore }, "the indexes are built");
+    this.#scannedBefore = now.scanned;
     // A deployment waits for this report.
     server.healthChanged();
   }

@@ -150,11 +150,11 @@ function healthOf(
   { core, journal, store, driver }: Pick<OpenReplica, "core" | "journal" | "store" | "driver">,
   { testing, supplied, upkeep, indexes, history, erasure, limits }: Reporting,
 ): () => HealthPart {
-  // A replica that has restarted does its share once it has a new epoch, its test threads and its indexes, and has caught up.
+  // A replica that has restarted does its share once it has a new epoch and its test threads, and has caught up.
   let hasRejoined = false;
   const isRejoining = (): boolean => {
     hasRejoined ||= !core.awaitsEpoch && !testing.isStarting() && core.transfer.queuedSlots === 0;
-    return !hasRejoined || core.localIndexes.building > 0;
+    return !hasRejoined;
   };
   return (): HealthPart => ({
     ready: true,
@@ -167,10 +167,10 @@ function healthOf(
       isRejoining: Number(isRejoining()),
       tests: testing.started(),
       objects: core.memory.objects,
-      indexesBuilding: core.localIndexes.building,
       storeBytes: storeBytes(store.directory),
       suppliedObjects: supplied.writtenObjects,
       erasedThrough: upkeep.erasedThrough,
+      ...indexes.counters(core),
       ...erasure.counters(core),
       ...journalCounters(journal),
       ...scrubCounters(core),

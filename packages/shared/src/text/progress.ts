@@ -52,6 +52,7 @@ const TASKS = {
   replay: "replaying its journal",
   copy: "copying data",
   check: "checking its copy",
+  indexes: "building its indexes",
   history: "fetching its history",
   database: "filling its database",
   snapshot: "writing a snapshot",
@@ -61,7 +62,7 @@ const TASKS = {
 export interface TaskProgress {
   server: string;
   task: keyof typeof TASKS;
-  unit: "bytes" | "slots";
+  unit: "bytes" | "slots" | "objects";
   done: number;
   total: number;
   /** At the rate of the last 10 to 60 s; null if that is unknown. A replica's copy includes the check that follows it. */

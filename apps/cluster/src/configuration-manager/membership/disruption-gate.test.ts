@@ -47,6 +47,7 @@ test.each<[ServerComponent, string, Disruption, string, string]>([
   ],
   [REPLICA, "ueu", "restart", "blocked", "state-replica-2 was stopped (run redoubt server start state-replica-2)"],
   [REPLICA, "uou", "restart", "working", "state-replica-2 is starting"],
+  [REPLICA, "uiu", "restart", "working", "state-replica-2 is building its indexes"],
   [REPLICA, "uru", "restart", "working", "state-replica-2 is rejoining its group"],
   [REPLICA, "ucu", "restart", "working", "state-replica-2 is convicted"],
   [REPLICA, "uuudr", "restart", "working", "state-replica-4 does not respond, and state-replica-5 is rejoining"],

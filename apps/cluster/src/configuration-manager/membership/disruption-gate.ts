@@ -57,6 +57,7 @@ export class DisruptionGate {
       (placed.rebuild === undefined || placed.rebuild === report.rebuilt);
     if (!isAsOrdered || state !== "up") return state === "suspect" ? "is slow to report" : "is starting";
     if (unready !== undefined) return `is not ready: ${unready}`;
+    if (health?.counters.indexesBuilding) return "is building its indexes";
     if (health?.counters.isRejoining === 1) return "is rejoining its group";
     const primary = view.component === "traffic-regulator" ? this.#primaryOf(view.component) : undefined;
     const lacksLogs = primary && primary.server !== server && primary.health?.counters[`lag.${server}`] === undefined;

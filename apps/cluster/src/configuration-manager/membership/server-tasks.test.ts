@@ -1,3 +1,4 @@
+import { describeTask } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { ServerTasks, type TaskView } from "./server-tasks.ts";
 
@@ -99,6 +100,22 @@ describe("a replica that joins from a snapshot", () => {
     expect([report(0, loaded), report(0, loaded)].at(-1)).toEqual([620, 800, false]);
   });
 
+  test("then builds its indexes, and makes progress as long as it reads objects", () => {
+    const joined = viewOf({});
+    const tasks = new ServerTasks(() => [joined]);
+    const indexed = (indexedObjects: number, nowMs: number) => {
+      const counters = { indexesBuilding: 3, indexedObjects, objects: 900, historyFetchedBytes: 0 };
+      const progress = tasks.progressOf(Object.assign(joined, viewOf(counters)), nowMs);
+      return progress && describeTask(progress);
+    };
+    indexed(0, 0);
+    expect([indexed(300, 70_000), indexed(600, 100_000), indexed(600, 170_000)]).toEqual([
+      "state-replica-4 is building its indexes: 300 of 900 objects",
+      "state-replica-4 is building its indexes: 600 of 900 objects, about 30 s left",
+      "state-replica-4 is building its indexes: 600 of 900 objects, no progress for over a minute",
+    ]);
+  });
+
   test("then fetches its history, unless it is temporary", () => {
     const lacking = { lacksHistoryThrough: 70, historyBytes: 5 };
     const tasks = new ServerTasks(() => [viewOf({ historyBytes: 900 }), viewOf(lacking), viewOf(lacking)]);
@@ -109,5 +126,15 @@ describe("a replica that joins from a snapshot", () => {
       total: 900,
     });
     expect(tasks.progressOf(viewOf(lacking), 0)).toBeUndefined();
+  });
+
+  test("makes progress when that fetch starts over, because the horizon has moved", () => {
+    const [member, joined] = [viewOf({ historyBytes: 900, horizonSlot: 10 }), viewOf({})];
+    const tasks = new ServerTasks(() => [member]);
+    const fetched = (historyFetchedBytes: number, nowMs: number) =>
+      tasks.progressOf(Object.assign(joined, viewOf({ historyFetchedBytes })), nowMs)?.isAdvancing;
+    fetched(500, 0);
+    Object.assign(member, viewOf({ historyBytes: 900, horizonSlot: 20 }));
+    expect([fetched(100, 70_000), fetched(200, 140_000), fetched(200, 210_000)]).toEqual([true, true, false]);
   });
 });

@@ -73,12 +73,18 @@ function joinOf(counters: Counters, replicas: readonly TaskView[]): Reading | un
 export const historySize = (replicas: readonly TaskView[]): number | undefined =>
   typical(replicas, (counters) => (counters.lacksHistoryThrough ? undefined : replicaBytes(counters)));
 
+const horizonOf = (replicas: readonly TaskView[]): number => typical(replicas, ({ horizonSlot }) => horizonSlot) ?? 0;
+
 /** In bytes, because one slot of a bulk load takes as long as a thousand others. A temporary replica fetches nothing. */
-const historyOf = (
-  { historyFetchedBytes: done }: Counters,
-  replicas: () => readonly TaskView[],
-): Reading | undefined =>
-  done === undefined ? undefined : { task: "history", done, total: historySize(replicas()) ?? done };
+function historyOf({ historyFetchedBytes: done }: Counters, replicas: () => readonly TaskView[]): Reading | undefined {
+  if (done === undefined) return undefined;
+  // The fetch starts over when the horizon moves.
+  return { task: "history", done, total: historySize(replicas()) ?? done, slot: horizonOf(replicas()) };
+}
+
+/** A build reads only the objects of the indexed types, so it may end before it reaches the total. */
+const indexBuildOf = ({ indexesBuilding, indexedObjects: done = 0, objects = 0 }: Counters): Reading | undefined =>
+  indexesBuilding ? { task: "indexes", done, total: Math.max(done, objects) } : undefined;
 
 function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading | undefined {
   const { component, state, report, health, unready } = view;
@@ -88,13 +94,14 @@ function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading
   if (state === "down" || state === "discarded") return undefined;
   const { snapshotDoneBytes: done = 0, snapshotTotalBytes: total = 0, snapshotSlot: slot } = health.counters;
   if (component === "state-replica") {
-    if (unready === undefined)
-      return done < total ? { task: "snapshot", done, total, slot } : historyOf(health.counters, replicas);
+    if (unready === undefined) {
+      const snapshot = done < total ? ({ task: "snapshot", done, total, slot } as const) : undefined;
+      return indexBuildOf(health.counters) ?? snapshot ?? historyOf(health.counters, replicas);
+    }
     const join = joinOf(health.counters, replicas());
     if (join) return join;
     const ofMembers = historySize(replicas());
-    const horizon = typical(replicas(), ({ horizonSlot }) => horizonSlot) ?? 0;
-    return ofMembers ? copyOf(health.counters, ofMembers, horizon) : undefined;
+    return ofMembers ? copyOf(health.counters, ofMembers, horizonOf(replicas())) : undefined;
   }
   if (total > 0) return { task: "copy", done, total };
   const {
@@ -156,7 +163,7 @@ export class ServerTasks {
     const name = `${view.report?.incarnation} ${task === "check" ? "copy" : task} ${reading.slot} ${copies}`;
     const run = continueRun(this.#runs.get(view), name, reading);
     this.#runs.set(view, run);
-    const unit = task === "database" ? "slots" : "bytes";
+    const unit = task === "database" ? "slots" : task === "indexes" ? "objects" : "bytes";
     const { leftMs, isAdvancing } = run.countdown.note(reading.left ?? (run.goal ?? total) - done, nowMs);
     return { server: view.server, task, unit, done, total, leftMs, isAdvancing: isAdvancing && copies <= COPIES_MAX };
   }

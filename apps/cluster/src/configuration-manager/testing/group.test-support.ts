@@ -10,6 +10,7 @@ const LETTERS: Record<string, object> = {
   "fetching its history": { counters: { lacksHistoryThrough: 90 } },
   "building its database": { counters: { rebuilding: 1 } },
   "rejoining after a restart": { counters: { isRejoining: 1 } },
+  "indexing its objects": { counters: { indexesBuilding: 2 } },
   "ordered to restart": { incarnation: "2" },
   "ended by an administrator": { ended: "stopped" },
   convicted: {},

@@ -177,7 +177,7 @@ export class HistoryGathering {
       if (!this.#mayRun || nameOf(this.#missing) !== nameOf(order.missing)) void thread.terminate();
     }, POLL_MS);
     thread.on("message", (message: FromGatherer) => {
-      if (message.kind === "progress") this.#fetchedBytes = Math.max(this.#fetchedBytes, message.bytes);
+      if (message.kind === "progress") this.#fetchedBytes = message.bytes;
       else if (message.kind === "send") {
         if (isSentForGatherer(message.message)) this.#parts.basis.server.send(message.to, message.message);
       } else {

@@ -4,6 +4,13 @@ import { recoveriesOf, type TaskView } from "../../membership/server-tasks.ts";
 import { working } from "../../membership/waits.ts";
 import type { RunningAction } from "./long-actions.ts";
 
+const WORDING: Partial<Record<TaskProgress["task"], { readonly noun?: string; readonly lack?: string }>> = {
+  replay: { noun: "start" },
+  indexes: { noun: "index build", lack: "answer the queries that need these indexes" },
+  history: { lack: "hold all of the history" },
+  database: { lack: "hold all of the history" },
+};
+
 function waitsFor({ kind, name, wait }: RunningAction, { server }: TaskProgress): boolean {
   if (kind === "degree-change") return server.startsWith(`${name}-`);
   if (kind === "replacement") return server === name;
@@ -23,11 +30,9 @@ export function withTasks(
     // A queued action opens no incident if the task stalls.
     if (all.some(({ wait, progress }) => wait.state !== "queued" && progress?.includes(task))) continue;
     const { server: name } = task;
-    const title = `The ${task.task === "replay" ? "start" : "recovery"} of ${name}`;
-    const isCounted = task.task === "database" || task.task === "history";
-    const lack = isCounted ? "hold all of the history" : "count towards fault tolerance";
+    const { noun = "recovery", lack = "count towards fault tolerance" } = WORDING[task.task] ?? {};
     const wait = { ...working(`it does not ${lack} yet`), subject: name };
-    all.push({ kind: "recovery", name, title, wait, progress: [task] });
+    all.push({ kind: "recovery", name, title: `The ${noun} of ${name}`, wait, progress: [task] });
   }
   const progress = servers.flatMap((view) => (view.progress?.task === "snapshot" ? view.progress : []));
   const wait = working("history is dropped once a snapshot replaces it");

@@ -16,6 +16,7 @@ const taskWords: Record<TaskProgress["task"], string> = {
   replay: "replaying",
   copy: "copying",
   check: "checking",
+  indexes: "indexing",
   history: "history",
   database: "loading",
   snapshot: "snapshot",
