@@ -79,7 +79,10 @@ export const taskTitle = ({ server, task }: TaskProgress): string => `${server} 
 
 export function describeTask(progress: TaskProgress): string {
   const { unit, done, total, leftMs, isAdvancing } = progress;
-  const amount = unit === "bytes" ? `${formatBytes(done)} of ${formatBytes(total)}` : `${done} of ${total} ${unit}`;
+  // Nobody knows beforehand how many of the objects an index covers.
+  const bound = progress.task === "indexes" ? "at most " : "";
+  const amount =
+    unit === "bytes" ? `${formatBytes(done)} of ${formatBytes(total)}` : `${done} of ${bound}${total} ${unit}`;
   return `${taskTitle(progress)}: ${amount}${isAdvancing ? timeLeftClause(leftMs) : ", no progress for over a minute"}`;
 }
 

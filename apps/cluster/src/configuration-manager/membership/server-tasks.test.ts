@@ -110,9 +110,9 @@ describe("a replica that joins from a snapshot", () => {
     };
     indexed(0, 0);
     expect([indexed(300, 70_000), indexed(600, 100_000), indexed(600, 170_000)]).toEqual([
-      "state-replica-4 is building its indexes: 300 of 900 objects",
-      "state-replica-4 is building its indexes: 600 of 900 objects, about 30 s left",
-      "state-replica-4 is building its indexes: 600 of 900 objects, no progress for over a minute",
+      "state-replica-4 is building its indexes: 300 of at most 900 objects",
+      "state-replica-4 is building its indexes: 600 of at most 900 objects, about 30 s left",
+      "state-replica-4 is building its indexes: 600 of at most 900 objects, no progress for over a minute",
     ]);
   });
 
