@@ -27,6 +27,7 @@ import { JOURNAL_MARKERS } from "../runtime/data-layout.ts";
 import { Driver } from "../runtime/driver.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { ServerProcessHandlers } from "../runtime/server-process.ts";
+import { reportAdmission } from "../server-base/admission-report.ts";
 import {
   type ComponentBasis,
   journalCounters,
@@ -34,7 +35,6 @@ import {
   openServerJournal,
   secureRandom,
 } from "../server-base/component.ts";
-import { reportAdmission } from "../server-base/admission-report.ts";
 import { reportReplay } from "../server-base/replay-progress.ts";
 import { openServerStore } from "../server-base/server-store.ts";
 import { keepMasterDatabase } from "./database/master-database.ts";
@@ -42,7 +42,8 @@ import { MasterMetadata } from "./database/master-metadata.ts";
 import { answerMasterQuery } from "./database/master-queries.ts";
 import { OpeningTimes } from "./database/metadata-explorer.ts";
 import { MetadataRetention } from "./database/metadata-retention.ts";
-import { decisionsOf, RowFetcher, rowsAfter } from "./database/row-fetcher.ts";
+import { RowFetcher, rowsAfter } from "./database/row-fetcher.ts";
+import { SlotReads } from "./database/slot-reads.ts";
 import { Rebuild } from "./rebuild.ts";
 import { CHECKPOINT_OWNER, StateFile } from "./state-file.ts";
 
@@ -123,15 +124,17 @@ async function run(basis: ComponentBasis): Promise<void> {
       if (effect.kind === "apply") metadata.apply(effect);
       else if (effect.kind === "cutJournal") cutter.allow(effect.before);
       else if (effect.kind === "identified") rmSync(markerOf(server, "firstStart"), { force: true });
-      else if (effect.kind === "lookupSlots") void lookUp(effect);
+      else if (effect.kind === "lookupSlots") void slotReads.lookUp(effect);
       if (effect.kind === "apply" && effect.decisions.some(({ kind }) => kind === "horizon")) retention.wake();
     },
     checkpoints,
   });
-  const lookUp = async ({ to, after, source }: Extract<StateMasterEffect, { kind: "lookupSlots" }>): Promise<void> => {
-    const rows = await (source === "own" ? rowsAfter(database.store(), after) : fetcher.fetch(after));
-    driver.input({ kind: "slotsFound", to, after, found: rows && decisionsOf(rows) });
-  };
+  const slotReads: SlotReads = new SlotReads({
+    own: (after, form) => rowsAfter(database.store(), after, form),
+    peers: (after) => fetcher.fetch(after),
+    input: (found) => driver.input(found),
+    send: (peer, rows) => server.send(peer, rows),
+  });
   server.onStop(async () => metadata.close());
   server.onStop(() => database.stop());
   server.onStop(() => driver.stop());
@@ -141,11 +144,8 @@ async function run(basis: ComponentBasis): Promise<void> {
   await server.open({
     onMessage: (from, message) => {
       if (message.kind === "rows") fetcher.received(from.server, message);
-      else if (message.kind === "fetchRows") {
-        void rowsAfter(database.store(), message.after, "stored").then(
-          (rows) => rows && server.send(from.server, rows),
-        );
-      } else if (message.kind === "metadataQuery") {
+      else if (message.kind === "fetchRows") void slotReads.serve(from.server, message.after);
+      else if (message.kind === "metadataQuery") {
         const { query } = message;
         void answerMasterQuery(queries, message).then((answer) =>
           server.send(from.server, { kind: "metadata", query, answer }),
