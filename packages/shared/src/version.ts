@@ -7,7 +7,7 @@ export const DATA_FORMAT = 21;
  * Processes talk only to those of the same revision. Raise it when a message changes, or when a migration must not run
  * beside the previous release (docs/operate/upgrades.md#across-protocol-revisions).
  */
-export const PROTOCOL_REVISION = 7;
+export const PROTOCOL_REVISION = 8;
 
 /** Why a server, a node or a manager is refused, and what to do about it. */
 export const otherRevisionText = (who: string): string =>

@@ -206,7 +206,8 @@ export class Followers {
       this.#context.send("state-replica", server, { kind: "stream", after: 0, through: 0, slots: [], primary, offer });
   }
 
-  follow(from: Reader, after: Slot, primary: ServerName): void {
+  /** A replica that `isFull` gets nothing from the database. It subscribes again when it has room. */
+  follow(from: Reader, after: Slot, primary: ServerName, isFull = false): void {
     const component = FOLLOWING.find((name) => name === from.component);
     if (!component || !Number.isSafeInteger(after) || after < 0) return;
     const { now } = this.#context;
@@ -220,7 +221,7 @@ export class Followers {
       sentAt: now,
       answeredAt: mayAnswer ? now : answeredAt,
       lookedUpAt: known?.lookedUpAt ?? Number.NEGATIVE_INFINITY,
-      lookedUp: 0,
+      lookedUp: isFull ? LOOKED_UP_MAX : 0,
     };
     this.#tableOf(from).set(keyOf(from), follower);
     if (mayAnswer) this.#send(follower, primary);

@@ -3,7 +3,10 @@ import { expect, test } from "vitest";
 import type { MasterContext } from "./context.ts";
 import { DecisionStream, Followers } from "./decision-stream.ts";
 
-test("a replica that is far behind gets one window of old slots for each request, and the current members", () => {
+const replica = { component: "state-replica", server: "state-replica-4" } as const;
+
+/** A master whose memory holds none of its 100 000 slots. */
+function longHistory() {
   const sent: StreamMessage[] = [];
   const lookups: number[] = [];
   const state = { clusters: [{ opened: { members: ["state-replica-7"] } }] };
@@ -11,7 +14,23 @@ test("a replica that is far behind gets one window of old slots for each request
   const stream = new DecisionStream();
   stream.load({ keptAfter: 100_000, through: 100_000, slots: [] });
   const followers = new Followers(context as unknown as MasterContext, stream, (_, after) => lookups.push(after));
-  const replica = { component: "state-replica", server: "state-replica-4" } as const;
+  return { context, followers, sent, lookups };
+}
+
+test("a replica that has no room for slots causes no lookup until it asks again", () => {
+  const { context, followers, sent, lookups } = longHistory();
+  for (; context.now < 5_000; context.now += 300) {
+    followers.follow(replica, 50, "master", true);
+    followers.run("master");
+  }
+  expect(lookups).toEqual([]);
+  expect(sent.at(-1)).toMatchObject({ after: 100_000, slots: [] });
+  followers.follow(replica, 50, "master");
+  expect(lookups).toEqual([50]);
+});
+
+test("a replica that is far behind gets one window of old slots for each request, and the current members", () => {
+  const { context, followers, sent, lookups } = longHistory();
   for (const from of [0, 2_048]) {
     context.now += 1_000;
     sent.length = 0;

@@ -8,7 +8,7 @@ export function subscribe(
   followers: Followers,
   { membership, requests, joins }: PrimaryParts,
   from: Sender,
-  { after, restarted, identity, mayJoin, historyAfter }: FollowMessage,
+  { after, restarted, identity, mayJoin, isFull, historyAfter }: FollowMessage,
   { primary, isPrimary }: { readonly primary: ServerName; readonly isPrimary: boolean },
 ): void {
   const { component, server } = from;
@@ -24,7 +24,7 @@ export function subscribe(
     followers.holdBack(server, primary, isPrimary ? joins.offerTo(server, identity) : undefined);
   else {
     joins.forget(server);
-    followers.follow(from, after, primary);
+    followers.follow(from, after, primary, isFull);
   }
   if (identity !== undefined) membership.claimed(server, identity);
   if (restarted) requests.restarted(server, after);

@@ -1,8 +1,9 @@
 /** What a state master receives. */
-import type { AskErasureRootsMessage, ErasureMessage, ErasurePlannedMessage } from "./erasure.ts";
+
 import type { NotPassed } from "../change.ts";
 import type { ChangeName, ClusterRange } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
+import type { AskErasureRootsMessage, ErasureMessage, ErasurePlannedMessage } from "./erasure.ts";
 import type { HistoryQuestion } from "./history.ts";
 import type { ChangedObjectsQuery } from "./index-builds.ts";
 import type { PaxosMessage } from "./paxos.ts";
@@ -58,6 +59,8 @@ export type FollowMessage = {
   readonly identity?: string;
   /** The sender is an empty replica, and would start from a snapshot. */
   readonly mayJoin?: true;
+  /** The sender is a replica that would drop any decisions, because it is installing a snapshot or its queue is full. */
+  readonly isFull?: true;
   /** Asks once for the decisions after this slot, and leaves the subscription as it is. */
   readonly historyAfter?: Slot;
 };

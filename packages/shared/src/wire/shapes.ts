@@ -3,6 +3,8 @@
  * them may be compromised, and a missing or mistyped field would otherwise crash the regulator or a master. Only types
  * are checked here; the cores validate the values.
  */
+
+import { misbehaviourActs } from "../events/misbehaviour.ts";
 import { isDigest, OBJECT_CLUSTERS } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { changeEndCauses } from "../messages/configuration-manager.ts";
@@ -10,7 +12,6 @@ import { HISTORY_ITEMS_MAX } from "../messages/history.ts";
 import { INDEX_DIFFERENCES, INDEX_EXAMPLES_MAX } from "../messages/index-audits.ts";
 import { READ_FAILURE_DETAIL_MAX, READ_FAILURE_OBJECTS_MAX, ROUND_READS_MAX } from "../messages/reads.ts";
 import { JOIN_SNAPSHOT_STATES } from "../messages/retention.ts";
-import { misbehaviourActs } from "../events/misbehaviour.ts";
 
 type Shape = (value: unknown) => boolean;
 
@@ -250,6 +251,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     restarted: flag,
     identity: optional(name),
     mayJoin: optional(flag),
+    isFull: optional(flag),
     historyAfter: optional(integer),
   }),
   gap: object({ epoch: integer, cluster, fromSerial: integer }),

@@ -4,8 +4,8 @@
  * later slots, are requested from the other replicas one at a time.
  */
 import {
-  type ChangesMessage,
   assert,
+  type ChangesMessage,
   type Digest,
   type FollowMessage,
   type RequestId,
@@ -16,7 +16,7 @@ import {
 } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
 import { Queue } from "../../queue.ts";
-import { silenceAfter, STREAM_SILENCE_MS } from "../../stream-silence.ts";
+import { STREAM_SILENCE_MS, silenceAfter } from "../../stream-silence.ts";
 import { journal, type Replica, type Step, suppliersOf } from "../context.ts";
 import { askForHistory, heardHistory } from "../joining/history.ts";
 import { mayJoin } from "../joining/joiner.ts";
@@ -32,8 +32,8 @@ import {
   placeReplayed,
 } from "./fetched-changes.ts";
 import { answerPromises } from "./promises.ts";
-import { deadSurvivors } from "./superseded.ts";
 import { adoptRelayed } from "./relays.ts";
+import { deadSurvivors } from "./superseded.ts";
 
 /** Slots queued while waiting. Later ones are requested again. */
 const SLOTS_MAX = 4_096;
@@ -118,6 +118,7 @@ const subscription = (replica: Replica, restarted: boolean): FollowMessage => ({
   restarted,
   ...reportsIdentity(replica),
   ...(mayJoin(replica) && { mayJoin: true }),
+  ...((replica.horizon.isAhead(replica) || replica.stream.slots.size >= SLOTS_MAX) && { isFull: true }),
 });
 
 export function receiveStream(replica: Replica, step: Step, from: ServerName, message: StreamMessage): void {
