@@ -88,10 +88,11 @@ const killed = check(
 );
 
 check("every replica has an object's first version, and nobody was blamed", [killed], async () => {
-  let { versions, older } = await cluster.api.state.show.query({ object: OBJECT, limit: 200 });
-  while (older !== null)
-    ({ versions, older } = await cluster.api.state.show.query({ object: OBJECT, limit: 200, before: older }));
-  expect(versions.find(({ number }) => number === 1)?.replicas).toHaveLength(REPLICAS.length);
+  let page = await cluster.api.state.show.query({ object: OBJECT, limit: 200 });
+  while (page.older !== null)
+    page = await cluster.api.state.show.query({ object: OBJECT, limit: 200, before: page.older });
+  expect(page.unchecked).toEqual([]);
+  expect(page.versions.find(({ number }) => number === 1)?.replicas).toHaveLength(REPLICAS.length);
   const { convictions = [] } = await cluster.api.cluster.status.query();
   expect(convictions).toEqual([]);
 });

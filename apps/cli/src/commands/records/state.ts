@@ -13,6 +13,7 @@ import { registerValue } from "./state-value.ts";
 const PAGE_DEFAULT = 50;
 const SHOW_MAX = 200;
 const LIST_MAX = 500;
+const UNCHECKED = { silent: "did not answer", joining: "is still fetching its history" } as const;
 
 export function registerState(program: Command): void {
   const state = program.command("state").description("inspect objects, their placement and the state masters");
@@ -62,6 +63,8 @@ function registerShow(state: Command): void {
           version.replicas.map((replica) => describeCopy(replica, version.c1)).join(" ") || "–",
         ]),
       );
+      for (const { server, cause } of history.unchecked)
+        print(`${server} ${UNCHECKED[cause]}, so its copies were not checked`);
       if (history.versions.some(({ erasedAt }) => erasedAt))
         printAdvice(`who wrote the erased versions: redoubt history search --object ${shellWord(object)}`);
       if (history.droppedBefore)

@@ -28,6 +28,8 @@ export const METADATA_TIMEOUT_MS = 2_000;
 const DIGEST_TIMEOUT_MS = { up: 50_000, down: 20_000 } as const;
 const REPLICA_TIMEOUT_MS = 1_500;
 const HISTORY_TIMEOUT_MS = 5_000;
+/** A replica reads versions one after another and serves requests in between, so a long page needs more time. */
+const VERSION_TIMEOUT_MS = 30;
 /** Counted back from the newest. An aborted version is numbered close to the head of its time. */
 const RECENT_VERSIONS = 100;
 
@@ -203,8 +205,12 @@ export class StateLink {
 
   /** `from`: leave out what is older than this slot. */
   async digest(master: ServerName, from: number): Promise<MasterDigestAnswer | undefined> {
-    const timeoutMs = DIGEST_TIMEOUT_MS[this.#registry.server(master)?.state === "up" ? "up" : "down"];
+    const timeoutMs = DIGEST_TIMEOUT_MS[this.#isUp(master) ? "up" : "down"];
     return (await this.ask(master, { kind: "digest", from }, timeoutMs)) as MasterDigestAnswer | undefined;
+  }
+
+  #isUp(server: ServerName): boolean {
+    return this.#registry.server(server)?.state === "up";
   }
 
   /** Those that lack history come last. */
@@ -277,11 +283,12 @@ export class StateLink {
   async describe(
     object: string,
     numbers?: VersionRange,
-    bytesOf?: Digest,
+    { bytesOf, pageSize = 0 }: { readonly bytesOf?: Digest; readonly pageSize?: number } = {},
   ): Promise<{ server: ServerName; versions: ObjectDescription["versions"] }[]> {
     const answers = await Promise.all(
       (bytesOf ? this.replicas : this.#withHistory).map(async (server) => {
-        const { query, answer } = this.#descriptions.ask(REPLICA_TIMEOUT_MS);
+        const readingMs = this.#isUp(server) ? pageSize * VERSION_TIMEOUT_MS : 0;
+        const { query, answer } = this.#descriptions.ask(Math.max(REPLICA_TIMEOUT_MS, readingMs));
         this.#server.send(server, {
           kind: "describeObject",
           query,

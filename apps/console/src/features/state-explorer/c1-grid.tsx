@@ -7,19 +7,19 @@ import { classes } from "@/ui/classes";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
-import { type Copy, copiesOf } from "./divergence";
+import { type Copy, copiesOf, type Unchecked } from "./divergence";
 import { keyOf, versionTones } from "./version-tones";
 
 export interface C1GridProps {
   /** Newest first. */
   versions: readonly StateVersion[];
   names: readonly string[];
-  answered: ReadonlySet<string>;
+  unchecked: readonly Unchecked[];
   selected: string;
   onSelect: (key: string) => void;
 }
 
-export function C1Grid({ versions, names, answered, selected, onSelect }: C1GridProps) {
+export function C1Grid({ versions, names, unchecked, selected, onSelect }: C1GridProps) {
   return (
     <Table label="Copies">
       <Head titles={["Version", "Status", ...names, "Decided"]} />
@@ -41,7 +41,7 @@ export function C1Grid({ versions, names, answered, selected, onSelect }: C1Grid
                 {version.erasedAt ? `${version.status}, erased` : version.status}
               </Status>
             </Cell>
-            {copiesOf(version, names, answered).map((copy) => (
+            {copiesOf(version, names, unchecked).map((copy) => (
               <CopyCell key={copy.server} copy={copy} isExpected={version.status === "verified"} />
             ))}
             <Cell className="whitespace-nowrap">
@@ -60,10 +60,10 @@ export function C1Grid({ versions, names, answered, selected, onSelect }: C1Grid
 
 /** `isExpected`: every member should have this version. */
 function CopyCell({ copy, isExpected }: { copy: Copy; isExpected: boolean }) {
-  if (copy.state === "silent")
+  if (copy.state === "silent" || copy.state === "joining")
     return (
       <Cell>
-        <Status tone="idle">no answer</Status>
+        <Status tone="idle">{copy.state === "silent" ? "no answer" : "fetching history"}</Status>
       </Cell>
     );
   if (copy.state === "unread")

@@ -4,9 +4,15 @@ import { plural } from "../../text/format.ts";
 /**
  * `same`: the version's bytes. `repaired`: the same, after a scrub repaired them. `differs`: other bytes. `corrupt`:
  * the replica's scrub found them corrupt. `unread`: follows a corrupt version, and is reread after its repair.
- * `absent`: the replica responded and lacks this version. `silent`: it did not respond.
+ * `absent`: the replica responded and lacks this version. `silent`: it did not respond. `joining`: it is still fetching
+ * its history.
  */
-export type CopyState = "same" | "repaired" | "differs" | "corrupt" | "unread" | "absent" | "silent";
+export type CopyState = "same" | "repaired" | "differs" | "corrupt" | "unread" | "absent" | Unchecked["cause"];
+
+export interface Unchecked {
+  server: string;
+  cause: "silent" | "joining";
+}
 
 export interface Copy {
   server: string;
@@ -25,15 +31,11 @@ export function replicaNames(versions: readonly Version[], members: readonly str
   return [...names].sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
 }
 
-/** The replicas that responded. One that stores none of the versions is indistinguishable from an unresponsive one. */
-export function answering(versions: readonly Version[]): ReadonlySet<string> {
-  return new Set(versions.flatMap(({ replicas }) => replicas.map(({ server }) => server)));
-}
-
-export function copiesOf(version: Version, names: readonly string[], answered: ReadonlySet<string>): Copy[] {
+export function copiesOf(version: Version, names: readonly string[], unchecked: readonly Unchecked[]): Copy[] {
   return names.map((server) => {
     const copy = version.replicas.find((replica) => replica.server === server);
-    if (copy === undefined) return { server, state: answered.has(server) ? "absent" : "silent", c1: null };
+    if (copy === undefined)
+      return { server, state: unchecked.find((each) => each.server === server)?.cause ?? "absent", c1: null };
     return { server, state: stateOf(copy, version.c1), c1: copy.c1 === "" ? null : copy.c1 };
   });
 }
@@ -66,5 +68,6 @@ export function sentenceOf(copies: readonly Copy[]): string {
       "cannot read it before a damaged one is repaired",
     ),
     phrase("silent", "did not answer", "did not answer"),
+    phrase("joining", "is still fetching its history", "are still fetching their history"),
   ].join("");
 }

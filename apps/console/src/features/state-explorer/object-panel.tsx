@@ -17,7 +17,7 @@ import { Pages } from "@/ui/pages";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { C1Grid } from "./c1-grid";
-import { answering, copiesOf, isWrong, replicaNames } from "./divergence";
+import { copiesOf, isWrong, replicaNames } from "./divergence";
 import { historyInput, type Place, pageOf, placeOf, placeParsers } from "./place";
 import { addressOfObject, addressOfServer } from "./search";
 import { VersionDetail } from "./version-detail";
@@ -90,15 +90,14 @@ function OlderVersions({ history: { isCut, keptFrom, droppedBefore } }: Pick<His
 }
 
 function History({ history, place }: HistoryProps) {
-  const { object, versions, older, placement, isCut, droppedBefore } = history;
+  const { object, versions, unchecked, older, placement, isCut, droppedBefore } = history;
   const [, setPlace] = useQueryStates(placeParsers);
   const select = (key: string) => {
     const version = versions.find((each) => keyOf(each) === key);
     void setPlace(version ? placeOf(version) : { version: key, slot: "" });
   };
   const names = replicaNames(versions, placement?.members);
-  const answered = answering(versions);
-  const copies = (version: (typeof versions)[number]) => copiesOf(version, names, answered);
+  const copies = (version: (typeof versions)[number]) => copiesOf(version, names, unchecked);
   const wrong = versions.filter((version) => copies(version).some(isWrong));
   const newestVerified = versions.findLast(({ status }) => status === "verified");
   const chosen = versions.find((version) => keyOf(version) === place.version) ?? newestVerified ?? versions.at(-1);
@@ -155,7 +154,7 @@ function History({ history, place }: HistoryProps) {
           <C1Grid
             versions={versions.toReversed()}
             names={names}
-            answered={answered}
+            unchecked={unchecked}
             selected={keyOf(chosen)}
             onSelect={select}
           />

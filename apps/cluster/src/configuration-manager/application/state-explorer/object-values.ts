@@ -51,7 +51,8 @@ export class ObjectValues {
   async #read({ object, number, c1, requestId }: ValueRequest): Promise<{ bytes: string; servers: string[] }> {
     const { state, degrees, retention } = this.#parts;
     const needed = weakQuorum(degrees.statusOf("state-replica").faultsToleratedByDesign);
-    const answers = await state.describe(object, { from: number, to: number, lastWriter: requestId }, c1 as Digest);
+    const numbers = { from: number, to: number, lastWriter: requestId };
+    const answers = await state.describe(object, numbers, { bytesOf: c1 as Digest });
     const holders = new Map<string, string[]>();
     for (const { server, versions } of answers) {
       const bytes = versions.find((version) => version.c1 === c1 && version.number === number)?.bytes;

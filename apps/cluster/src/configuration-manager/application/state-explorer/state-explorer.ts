@@ -7,6 +7,7 @@ import { UNLISTED } from "../../api/pseudonyms.ts";
 import type { StorageMarks } from "../../overview/health/storage-marks.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { ObjectHeadEntry, PlacementAnswer, StoredObjectVersions } from "../../links/state-link.ts";
+import { lacksHistory, type ServerView } from "../../membership/views.ts";
 import type { Retention } from "../../cluster/retention/retention.ts";
 import { isoOf } from "./found-versions.ts";
 import { droppedBeforeOf, throughSnapshot } from "./horizon.ts";
@@ -58,7 +59,7 @@ export class StateExplorer {
   /** The newest `limit` versions, or those before `before` (the previous page's `older`). */
   async show(request: { object: string; limit: number; before?: string | undefined }): Promise<StateObjectHistory> {
     const { object, limit, before } = request;
-    const { state, marks } = this.#parts;
+    const { state, marks, registry } = this.#parts;
     const [slot = 0, number = 0] = (before ?? "").split(".").map(Number);
     const [answer, placement] = await Promise.all([
       state.objectVersions(object, limit, before === undefined ? undefined : { slot, number }),
@@ -72,7 +73,8 @@ export class StateExplorer {
     // Without a master, only the replicas' newest versions can be shown.
     const from = oldest?.number ?? (before === undefined ? undefined : Math.max(1, number - limit));
     const lastWriter = stored?.find((version) => version.number === to)?.requestId;
-    const described = await state.describe(object, from === undefined ? undefined : { from, to, lastWriter });
+    const numbers = from === undefined ? undefined : { from, to, lastWriter };
+    const described = await state.describe(object, numbers, { pageSize: limit });
     if (stored === undefined && described.length === 0)
       throw new AdministrationError("unavailable", "No state master or replica is responding; try again in a moment.");
     const invalid = described.flatMap(({ versions }) => versions.filter(({ status }) => status === "invalid"));
@@ -92,6 +94,9 @@ export class StateExplorer {
       newest: stored === undefined || before !== undefined ? null : (stored[0]?.number ?? 0),
       placement,
       versions: stored === undefined ? versions.slice(-limit) : versions,
+      unchecked: [...new Set([...state.replicas, ...(placement?.members ?? [])])]
+        .filter((server) => !described.some((each) => each.server === server))
+        .map((server) => ({ server, cause: isJoining(registry.server(server)) ? "joining" : "silent" })),
       ...endOf(answer, versions),
       ...(kept?.endsAtSnapshot && { older: null, isCut: false }),
       droppedBefore: (kept?.endsAtSnapshot ? oldest?.number !== 1 : answer?.isCut) ? droppedBeforeOf(horizon) : null,
@@ -119,6 +124,9 @@ export class StateExplorer {
     return { cluster, epoch, holder, members, faultsTolerated };
   }
 }
+
+/** A replica that is down keeps its last report. */
+const isJoining = (view: ServerView | undefined): boolean => view?.state === "up" && lacksHistory(view);
 
 const toSummary = ({ object, number, epoch, status, requestId, at }: ObjectHeadEntry): StateObjectSummary => ({
   object,

@@ -40,6 +40,12 @@ export interface StateVersion extends VersionSummary {
   why?: string;
 }
 
+/** A replica whose copies are unknown. `joining`: it was not asked, because it is still fetching its history. */
+export interface UncheckedReplica {
+  server: string;
+  cause: "silent" | "joining";
+}
+
 /** Exactly what `redoubt state show --json` prints; versions ascending. */
 export interface StateObjectHistory {
   object: string;
@@ -48,6 +54,8 @@ export interface StateObjectHistory {
   /** Its object cluster, lease and members according to the masters; null if none answered. */
   placement: ObjectPlacement | null;
   versions: StateVersion[];
+  /** Any other replica that a version does not list has answered, and lacks that version. */
+  unchecked: UncheckedReplica[];
   /** Pass this as `before` to get older versions; null at the start of the history. */
   older: string | null;
   /** The start of the masters' retention window; null if they have all versions or none answered. */
