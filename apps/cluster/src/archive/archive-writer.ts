@@ -69,13 +69,17 @@ export async function* archiveOf(
   signal?: AbortSignal,
   spare?: SpareCpu,
 ): AsyncGenerator<Uint8Array, void> {
-  const packed = Readable.from(gzip(packTar(entriesOf(contents))), { highWaterMark: 2 });
-  if (signal) addAbortSignal(signal, packed);
-  try {
-    for await (const piece of key ? encrypt(packed, key) : packed) {
+  // The rests come before the stream's buffer. Otherwise the next blocks would be read and compressed during each of them.
+  async function* rested(): AsyncGenerator<Buffer, void> {
+    for await (const piece of gzip(packTar(entriesOf(contents)))) {
       yield piece;
       await spare?.rest();
     }
+  }
+  const packed = Readable.from(rested(), { highWaterMark: 2 });
+  if (signal) addAbortSignal(signal, packed);
+  try {
+    yield* key ? encrypt(packed, key) : packed;
   } finally {
     packed.destroy();
   }

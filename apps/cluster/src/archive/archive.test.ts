@@ -1,11 +1,12 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { beforeEach, expect, test } from "vitest";
 import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { readArchive } from "./archive-reader.ts";
-import { type Content, writeArchive } from "./archive-writer.ts";
+import { archiveOf, type Content, writeArchive } from "./archive-writer.ts";
 import { ABOUT_FILE, type About, BACKUP_FORMAT } from "./format.ts";
 
 const about: About = {
@@ -138,4 +139,22 @@ test.each([-1, 0, 4, 7])("a write that is aborted at entry %i gives the reason a
   if (at < 0) interruption.abort(reason);
   await expect(writeArchive(file, contents(), interruption.signal)).rejects.toBe(reason);
   expect(readdirSync(scratch.path)).toEqual([]);
+});
+
+test("nothing is read ahead while a backup rests", async () => {
+  let wasRead = false;
+  async function* read() {
+    wasRead = true;
+    yield Buffer.from("a");
+  }
+  const rest = Promise.withResolvers<void>();
+  const archive = archiveOf([{ name: "a", size: 1, read }], undefined, undefined, {
+    rest: () => rest.promise,
+  } as never);
+  await archive.next();
+  for (let turn = 0; turn < 10; turn++) await nextTurn();
+  expect(wasRead).toBe(false);
+  rest.resolve();
+  await Array.fromAsync(archive);
+  expect(wasRead).toBe(true);
 });

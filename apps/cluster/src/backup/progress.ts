@@ -50,6 +50,11 @@ export class Progress {
     this.print(text);
   }
 
+  /** How much of the current step is done, from 0 to 1. */
+  get share(): number {
+    return this.#totalBytes ? Math.min(1, this.#doneBytes / this.#totalBytes) : 0;
+  }
+
   add(bytes: number): void {
     this.#doneBytes += bytes;
   }

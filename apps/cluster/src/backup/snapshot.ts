@@ -19,7 +19,7 @@ export interface BackupOrder {
   readonly allowsDegraded: boolean;
   /** The backup is smaller, but a restored cluster replays its history. */
   readonly withoutStores?: boolean | undefined;
-  /** For this long it gives way to requests. */
+  /** For this long it gives way to requests, and afterwards as far as its progress allows. */
   readonly yieldMs?: number | undefined;
 }
 

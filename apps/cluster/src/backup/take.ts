@@ -11,12 +11,12 @@ import { ABOUT_FILE, type About, BACKUP_FORMAT } from "../archive/format.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { externalDatabases } from "../runtime/databases.ts";
-import { SpareCpu } from "../runtime/spare-cpu.ts";
 import { checkNewObject, uploadBackup } from "./bucket.ts";
 import { checkCompleteness, describeGap } from "./completeness.ts";
 import type { HeldFiles } from "./held-files.ts";
 import { accessDigest } from "./hosts/one-machine.ts";
 import { snapshotOfHosts, spansHosts } from "./hosts/snapshot-of-hosts.ts";
+import { paceOf } from "./pace.ts";
 import { type Progress, withProgress } from "./progress.ts";
 import { type BackupOrder, type Snapshot, type SnapshotTask, snapshotOfMachine } from "./snapshot.ts";
 import { listProblems, type Reading, rebuiltAfterRestore, verifyBackup } from "./verify.ts";
@@ -86,9 +86,10 @@ async function save(
   reading: Reading,
 ): Promise<Pick<Backup, "bytes" | "etag">> {
   const { key, progress, interrupted } = reading;
-  const spare = yieldMs ? new SpareCpu(yieldMs) : undefined;
+  const pace = paceOf(yieldMs, progress);
+  const spare = pace("saving");
   if (!storage) {
-    const check = (draft: string) => verifyBackup(draft, { ...reading, spare });
+    const check = (draft: string) => verifyBackup(draft, { ...reading, spare: pace("verifying") });
     return { bytes: await writeArchive(file, entries, interrupted, { key, check, spare }) };
   }
   // It runs during the upload, whose progress is the one to show.

@@ -4,9 +4,9 @@ import { idleShare, SpareCpu } from "./spare-cpu.ts";
 const sample = (idle: number, user: number) => [{ times: { idle, user, sys: 0, nice: 0, irq: 0 } }];
 
 /** One core, of which other programs want `others`. Returns the share of a minute for which the work ran. */
-function workOnOneCore(forMs?: number) {
+function workOnOneCore(isBehind?: () => boolean) {
   const core = { now: 0, idle: 0, others: 0 };
-  const spare = new SpareCpu(forMs, {
+  const spare = new SpareCpu(isBehind, {
     cpus: () => sample(core.idle, core.now - core.idle),
     now: () => core.now,
     pause: async (ms) => {
@@ -36,9 +36,12 @@ test("work gets a quarter of the time on a busy machine, and most of it again af
   expect(await shareBeside(0)).toBeGreaterThan(0.75);
 });
 
-test("work with a deadline stops resting", async () => {
-  const shareBeside = workOnOneCore(60_000);
-  expect([(await shareBeside(1)) < 0.3, await shareBeside(1)]).toEqual([true, 1]);
+test("work does not rest while it is behind its schedule", async () => {
+  let isBehind = true;
+  const shareBeside = workOnOneCore(() => isBehind);
+  expect(await shareBeside(1)).toBe(1);
+  isBehind = false;
+  expect(await shareBeside(1)).toBeLessThan(0.3);
 });
 
 test("work does not rest while another core is idle", async () => {

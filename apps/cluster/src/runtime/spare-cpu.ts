@@ -44,16 +44,16 @@ export interface Machine {
 
 export class SpareCpu {
   readonly #machine: Machine;
-  readonly #untilMs: number;
+  readonly #isBehind: () => boolean;
   #sample: { readonly atMs: number; readonly processors: readonly ProcessorTimes[] };
   #workingSinceMs: number;
   #restFactor = 0;
 
-  /** After `forMs`, the work no longer rests. */
-  constructor(forMs = Number.POSITIVE_INFINITY, machine: Machine = { cpus, now: () => performance.now(), pause }) {
+  /** The work does not rest while it is behind its schedule. */
+  constructor(isBehind = (): boolean => false, machine: Machine = { cpus, now: () => performance.now(), pause }) {
     this.#machine = machine;
     this.#workingSinceMs = machine.now();
-    this.#untilMs = this.#workingSinceMs + forMs;
+    this.#isBehind = isBehind;
     this.#sample = { atMs: this.#workingSinceMs, processors: machine.cpus() };
   }
 
@@ -61,9 +61,10 @@ export class SpareCpu {
   async rest(): Promise<void> {
     const nowMs = this.#machine.now();
     const workedMs = nowMs - this.#workingSinceMs;
-    if (workedMs < SLICE_MS || nowMs > this.#untilMs) return;
+    if (workedMs < SLICE_MS) return;
     if (nowMs - this.#sample.atMs >= SAMPLE_MS) this.#adjust(nowMs);
-    if (this.#restFactor > 0) await this.#machine.pause(Math.min(REST_MS_MAX, workedMs * this.#restFactor));
+    if (this.#restFactor > 0 && !this.#isBehind())
+      await this.#machine.pause(Math.min(REST_MS_MAX, workedMs * this.#restFactor));
     this.#workingSinceMs = this.#machine.now();
   }
 

@@ -33,5 +33,5 @@ export function isOverdue(schedule: BackupSchedule, times: Times, clusterStarted
   return now > dueAt(schedule, times, now) + after(0.5) && now > clusterStartedAt + after(0.1);
 }
 
-/** How long a scheduled backup gives way to requests. Much longer would make it overdue. */
+/** How long a scheduled backup gives way to requests freely. It aims to end after three times as long, before it is overdue. */
 export const yieldMsOf = (schedule: BackupSchedule): number => Math.min(YIELD_MS_MAX, periodOf(schedule) / 8);
