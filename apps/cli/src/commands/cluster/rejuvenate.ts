@@ -94,8 +94,7 @@ async function awaitAll(administration: Administration, asked: readonly string[]
       note(`${server} restarted; ${waiting.size} remaining`);
     }
     if (await progress.poll(performance.now())) heardAt = performance.now();
-    if (performance.now() - heardAt > SILENCE_LIMIT_MS && (await isChanging(administration)))
-      heardAt = performance.now();
+    if (performance.now() - heardAt > SILENCE_LIMIT_MS && (await isQueued(administration))) heardAt = performance.now();
     if (performance.now() - heardAt > SILENCE_LIMIT_MS)
       throw new CommandFailure(
         `timed out waiting for ${[...waiting].join(", ")} to restart; see redoubt server rejuvenate --list for the cause`,
@@ -104,7 +103,8 @@ async function awaitAll(administration: Administration, asked: readonly string[]
   }
 }
 
-async function isChanging(administration: Administration): Promise<boolean> {
-  const degrees = await administration.degrees.list.query().catch(() => []);
-  return degrees.some(({ change }) => change?.state === "running");
+/** Temporary servers and backups can take long, and raise their own incident if they are stuck. */
+async function isQueued(administration: Administration): Promise<boolean> {
+  const status = await administration.cluster.status.query().catch(() => undefined);
+  return status?.actions?.some(({ kind }) => kind === "degree-change" || kind === "backup") ?? false;
 }

@@ -17,6 +17,9 @@ const POLL_MS = 1_000;
 
 export type NewJob<Data> = Pick<StoredJob<Data>, "subject" | "title" | "startedBy" | "data"> & { startedAt?: number };
 
+export const queuedBehind = ({ stored: { title, id } }: Job): Wait =>
+  queued(`${title.replace(/^./, (first) => first.toLowerCase())} goes first (job ${id})`);
+
 export class JobRunner {
   readonly clock: Clock;
   readonly #parts: JobParts;
@@ -133,8 +136,8 @@ export class Jobs<Data> {
   obstacle(subject?: string): Wait | undefined {
     const other = this.#runner
       .active(...OVERLAPS[this.#kind].waitsFor)
-      .find(({ stored }) => stored.kind !== this.#kind || stored.subject !== subject)?.stored;
-    return other && queued(`${other.title.replace(/^./, (first) => first.toLowerCase())} goes first (job ${other.id})`);
+      .find(({ stored }) => stored.kind !== this.#kind || stored.subject !== subject);
+    return other && queuedBehind(other);
   }
 
   /** Returns the running job on this subject, or stores a new one. That also adopts work which has no job yet. */

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
+import { z } from "zod";
 import { processIncarnation } from "../../../runtime/incarnation.ts";
 import { TestJobs } from "../../testing/test-jobs.test-support.ts";
+import { done } from "../jobs/job.ts";
 import { Rejuvenation, type RejuvenationParts } from "./rejuvenation.ts";
 
 const HOUR_MS = 3_600_000;
@@ -68,6 +70,33 @@ test.each([
   expect([await after(5), jobs.actions[0]?.wait, rejuvenation.isRenewing(REPLICA)]).toEqual([[], wait, false]);
   needed.clear();
   expect(await after(5)).toEqual([REPLICA]);
+});
+
+/** Starts a backup, and returns the function that ends it. */
+function startBackup(jobs: TestJobs) {
+  const backups = jobs.define("backup", { schema: z.null(), step: async () => done(""), cancel: "no" });
+  const job = backups.start({ title: "The backup", startedBy: "schedule", data: null });
+  return () => job.report(done("verified"));
+}
+
+test("replicas and agents wait for a backup, and servers without state do not", async () => {
+  const { rejuvenation, jobs, set, after } = clusterWith();
+  const endBackup = startBackup(jobs);
+  await rejuvenation.ask([REPLICA, REGULATOR, "node-1"], ada);
+  expect(await after(600)).toEqual([REGULATOR]);
+  expect(jobs.actions[0]?.wait.detail).toMatch(/^state-replica-1: the backup goes first/);
+  endBackup();
+  await after(5);
+  set("node-1", { pid: 2 });
+  expect(await after(5)).toEqual([REGULATOR, "node-1", REPLICA]);
+});
+
+test("a backup that never ends delays a scheduled restart by an hour", async () => {
+  const { rejuvenation, jobs, after } = clusterWith(REPLICA, "node-2");
+  startBackup(jobs);
+  expect(await after(3_590)).toEqual([]);
+  expect(rejuvenation.outlookOf({ server: REPLICA, startedAt: 0 }).now).toMatch(/the backup goes first/);
+  expect(await after(30)).toEqual([expect.stringMatching(/^node-/)]);
 });
 
 test("a restart holds up other jobs until its own server is back, whatever fails meanwhile", async () => {

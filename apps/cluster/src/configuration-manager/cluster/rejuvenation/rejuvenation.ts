@@ -16,6 +16,7 @@ import type { Degrees } from "../../replication/degrees/degrees.ts";
 import type { MemberAdmission } from "../../replication/degrees/member-admission.ts";
 import { cancelled, done, failed, type Job, type Status } from "../jobs/job.ts";
 import type { JobRunner, Jobs } from "../jobs/runner.ts";
+import { BackupWait } from "./backup-wait.ts";
 import type { RestartCheck, RestartTarget } from "./restart-check.ts";
 import { RestartGuard } from "./restart-guard.ts";
 import { ToleranceTimeline } from "./tolerance-timeline.ts";
@@ -71,12 +72,14 @@ export class Rejuvenation {
   readonly #refused = new Map<ServerComponent, { readonly because: string; readonly until: number }>();
   readonly #timeline: ToleranceTimeline;
   readonly #guard: RestartGuard;
+  readonly #backup: BackupWait;
   /** Why a process that is due by age has no job yet. */
   #postponed: Wait | undefined;
 
   constructor(parts: RejuvenationParts) {
     this.#parts = parts;
     this.#guard = new RestartGuard(parts.restartProblem, parts.jobs.clock);
+    this.#backup = new BackupWait(parts.jobs);
     this.#timeline = new ToleranceTimeline({
       memory: parts.memory,
       toleratedBy: (component) => this.#toleratedBy(component),
@@ -192,6 +195,7 @@ export class Rejuvenation {
   }
 
   async #poll(): Promise<void> {
+    this.#backup.note();
     if (this.jobs.running.length > 0) return;
     this.#postponed = await this.#startNext();
     if (this.#isInProgress || this.#postponed?.state === "blocked") this.#job();
@@ -225,8 +229,9 @@ export class Rejuvenation {
     await this.#guard.review(this.#targets([...agents.map(({ name }) => name), ...due.map(({ server }) => server)]));
     // Only when all agents are up: two down at once would weaken the ring that restarts them.
     const agent = nodes.every(isReporting) && agents.find(({ name }) => this.#guard.problemOf(name) === undefined);
-    if (agent) return this.#choose(agent.name, processOf(agent));
-    const wait = this.jobs.obstacle() ?? (await this.#nextServer());
+    const backup = agent ? this.#backup.of(undefined) : undefined;
+    if (agent && !backup) return this.#choose(agent.name, processOf(agent));
+    const wait = this.jobs.obstacle() ?? (await this.#nextServer()) ?? backup;
     const down = nodes.filter(({ state }) => state === "down").map(({ name }) => name);
     if (wait || down.length === 0 || agents.length === 0) return wait;
     const detail = `waiting for ${down.join(", ")}: agents are restarted only while all nodes are up`;
@@ -267,7 +272,8 @@ export class Rejuvenation {
   }
 
   #obstacleTo(server: ServerName): Wait | undefined {
-    const wait = this.#parts.gate.obstacleTo([server], "restart");
+    const { gate, registry } = this.#parts;
+    const wait = gate.obstacleTo([server], "restart") ?? this.#backup.of(registry.server(server)?.component);
     return wait && { ...wait, detail: `${server}: ${wait.detail}` };
   }
 
