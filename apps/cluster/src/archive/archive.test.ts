@@ -1,7 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { beforeEach, expect, test } from "vitest";
 import { useScratch } from "../adapters/testing/scratch.test-support.ts";
@@ -141,20 +140,18 @@ test.each([-1, 0, 4, 7])("a write that is aborted at entry %i gives the reason a
   expect(readdirSync(scratch.path)).toEqual([]);
 });
 
-test("nothing is read ahead while a backup rests", async () => {
-  let wasRead = false;
+test("a backup reads ahead only after it has rested", async () => {
+  const events: string[] = [];
+  const hasRead = Promise.withResolvers<void>();
   async function* read() {
-    wasRead = true;
+    events.push("read");
+    hasRead.resolve();
     yield Buffer.from("a");
   }
-  const rest = Promise.withResolvers<void>();
-  const archive = archiveOf([{ name: "a", size: 1, read }], undefined, undefined, {
-    rest: () => rest.promise,
-  } as never);
+  const spare = { rest: async () => events.push("rest") };
+  const archive = archiveOf([{ name: "a", size: 1, read }], undefined, undefined, spare as never);
   await archive.next();
-  for (let turn = 0; turn < 10; turn++) await nextTurn();
-  expect(wasRead).toBe(false);
-  rest.resolve();
-  await Array.fromAsync(archive);
-  expect(wasRead).toBe(true);
+  await hasRead.promise;
+  expect(events.slice(0, 2)).toEqual(["rest", "read"]);
+  await archive.return();
 });

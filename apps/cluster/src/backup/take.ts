@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { STORE_FOLDER } from "../adapters/store/store-folder.ts";
 import { takeLock } from "../adapters/supervisor/process-lock.ts";
 import { archiveOf, type Content, refuseExisting, writeArchive } from "../archive/archive-writer.ts";
+import { paceOf } from "../archive/backup-pace.ts";
 import { checkTargetFolder, readKeyOutside } from "../archive/backup-places.ts";
 import type { BackupKey } from "../archive/encryption.ts";
 import { fileError } from "../archive/file-errors.ts";
@@ -16,7 +17,6 @@ import { checkCompleteness, describeGap } from "./completeness.ts";
 import type { HeldFiles } from "./held-files.ts";
 import { accessDigest } from "./hosts/one-machine.ts";
 import { snapshotOfHosts, spansHosts } from "./hosts/snapshot-of-hosts.ts";
-import { paceOf } from "./pace.ts";
 import { type Progress, withProgress } from "./progress.ts";
 import { type BackupOrder, type Snapshot, type SnapshotTask, snapshotOfMachine } from "./snapshot.ts";
 import { listProblems, type Reading, rebuiltAfterRestore, verifyBackup } from "./verify.ts";
@@ -86,7 +86,7 @@ async function save(
   reading: Reading,
 ): Promise<Pick<Backup, "bytes" | "etag">> {
   const { key, progress, interrupted } = reading;
-  const pace = paceOf(yieldMs, progress);
+  const pace = paceOf(yieldMs, () => progress.share);
   const spare = pace("saving");
   if (!storage) {
     const check = (draft: string) => verifyBackup(draft, { ...reading, spare: pace("verifying") });

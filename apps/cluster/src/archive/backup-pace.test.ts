@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isBehind } from "./pace.ts";
+import { isBehind } from "./backup-pace.ts";
 
 const YIELD_S = 300;
 

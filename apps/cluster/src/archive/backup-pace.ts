@@ -3,7 +3,6 @@
  * Then it works just enough to end in time, because a sprint at a deadline would slow requests down.
  */
 import { SpareCpu } from "../runtime/spare-cpu.ts";
-import type { Progress } from "./progress.ts";
 
 /** The backup should end after this many times `yieldMs`. */
 const TARGET_FACTOR = 3;
@@ -16,8 +15,8 @@ export const isBehind = (step: Step, shareOfStep: number, elapsedMs: number, yie
   STEPS[step].before + STEPS[step].own * shareOfStep < (elapsedMs / yieldMs - 1) / (TARGET_FACTOR - 1);
 
 /** Returns the rests for each step. A backup without `yieldMs` has none. */
-export function paceOf(yieldMs: number | undefined, progress: Progress): (step: Step) => SpareCpu | undefined {
+export function paceOf(yieldMs: number | undefined, shareOfStep: () => number): (step: Step) => SpareCpu | undefined {
   const startedAt = performance.now();
   return (step) =>
-    yieldMs ? new SpareCpu(() => isBehind(step, progress.share, performance.now() - startedAt, yieldMs)) : undefined;
+    yieldMs ? new SpareCpu(() => isBehind(step, shareOfStep(), performance.now() - startedAt, yieldMs)) : undefined;
 }
