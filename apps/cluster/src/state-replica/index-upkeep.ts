@@ -1,12 +1,20 @@
-/** The driver's part in a replica's local indexes: it names the versions that need them, and lists keys for their builds. */
+/** The driver's part in a replica's local indexes: it names the versions that need them, and lists keys for their builds and audits. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { ListKeysEffect, StateReplica, StateReplicaEffect, StateReplicaInput } from "@redoubt/protocol";
+import type { ToStateReplica } from "@redoubt/shared";
 import type { DiskStore } from "../adapters/store/disk-store.ts";
 import type { Driver } from "../runtime/driver.ts";
 import type { ComponentBasis } from "../server-base/component.ts";
 
 /** The core indexes this many objects in one step, which takes some 20 ms. */
 const KEYS_MAX = 512;
+/** A step blocks the thread that serves requests. While they arrive, it is followed by a rest this many times as long. */
+const REST_RATIO = 3;
+/** A longer step has mostly waited for the disk or the CPU. */
+const REST_MS_MAX = 2_000;
+/** There is traffic if a request came within this time. */
+const TRAFFIC_MS = 3_000;
+const REQUEST_KINDS: ReadonlySet<string> = new Set<ToStateReplica["kind"]>(["fetch", "change", "readRound", "pinRead"]);
 const RETRY_MS = 1_000;
 const POLL_MS = 10;
 /** Turns objects into the bytes in which a start reports its progress. */
@@ -24,6 +32,8 @@ export class IndexUpkeep {
   #last = { building: 0, damaged: 0 };
   /** The objects that finished builds have read. */
   #scannedBefore = 0;
+  #lastRequestAt = Number.NEGATIVE_INFINITY;
+  #restUntil = 0;
 
   constructor(parts: IndexUpkeepParts) {
     this.#parts = parts;
@@ -48,9 +58,28 @@ export class IndexUpkeep {
    * none, as after a join, would serve the active version no better, and must not hold up a rollback.
    */
   reported(loaded: readonly string[]): readonly string[] {
-    const { core, applications } = this.#parts ?? {};
-    const isBuilt = (version: string): boolean => core?.hasIndexesOf(version) === true;
-    return [...(applications?.ready ?? [])].some(isBuilt) ? loaded.filter(isBuilt) : loaded;
+    return this.#canServe ? loaded.filter(this.#isBuilt) : loaded;
+  }
+
+  readonly #isBuilt = (version: string): boolean => this.#parts?.core.hasIndexesOf(version) === true;
+
+  get #canServe(): boolean {
+    return [...(this.#parts?.applications.ready ?? [])].some(this.#isBuilt);
+  }
+
+  /** Call with every message that the replica receives. */
+  received({ kind }: { readonly kind: string }): void {
+    if (REQUEST_KINDS.has(kind)) this.#lastRequestAt = performance.now();
+  }
+
+  /**
+   * For a deployment or `data verify`, all replicas go through their objects at the same time, and would serve almost nothing
+   * without rests. A replica that has the indexes of no version does not rest, because the cluster needs it for queries.
+   */
+  async #rest(): Promise<void> {
+    const now = performance.now();
+    if (now < this.#restUntil && now - this.#lastRequestAt < TRAFFIC_MS && this.#canServe)
+      await pause(this.#restUntil - now, undefined, { ref: false });
   }
 
   /** For health reports. */
@@ -68,9 +97,13 @@ export class IndexUpkeep {
         await pause(RETRY_MS, undefined, { ref: false });
         continue;
       }
+      await this.#rest();
       await driver().untilStoreHasRoom();
       this.#report();
+      const startedAt = performance.now();
       driver().input({ kind: "keysListed", token, keys });
+      const endedAt = performance.now();
+      this.#restUntil = endedAt + Math.min(REST_MS_MAX, REST_RATIO * (endedAt - startedAt));
       this.#report();
       return;
     }

@@ -129,6 +129,7 @@ export interface OpenReplica {
   readonly journal: Journal;
   readonly driver: Driver<StateReplicaInput, StateReplicaEffect>;
   readonly store: DiskStore;
+  readonly indexes: Pick<IndexUpkeep, "received">;
   /** Its test threads are still loading the application. */
   readonly isStarting: () => boolean;
   readonly health: () => HealthPart;
@@ -278,5 +279,5 @@ export async function openReplica(
     { core, journal, store, driver },
     { testing, supplied, upkeep, indexes, history, erasure, limits },
   );
-  return { core, journal, store, driver, isStarting: testing.isStarting, health, close };
+  return { core, journal, store, driver, indexes, isStarting: testing.isStarting, health, close };
 }

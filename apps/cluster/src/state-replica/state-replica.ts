@@ -69,6 +69,7 @@ export async function runStateReplica(
   await server.open({
     onMessage(from, message, frame) {
       gathering.received(from.component, from.server, message, frame);
+      replica.indexes.received(message);
       replica.driver.input({ kind: "message", from, message: message as ToStateReplica });
     },
   });
