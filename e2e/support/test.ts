@@ -52,6 +52,8 @@ export const test = base.extend<Fixtures>({
 export { expect };
 
 const accessibilityRules = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa"];
+/** Cluster tests call `expectAccessible` outside Playwright's runner, where the default is only five seconds. */
+const THEME_LIMIT_MS = 60_000;
 
 /** The page as it stands has no fault that axe-core knows of, in light and in dark. */
 export async function expectAccessible(
@@ -62,7 +64,8 @@ export async function expectAccessible(
   for (const colorScheme of colorSchemes) {
     await page.emulateMedia({ colorScheme });
     const isDark = colorScheme === "dark";
-    await expect.poll(() => page.evaluate(() => document.documentElement.classList.contains("dark"))).toBe(isDark);
+    const showsDark = (): Promise<boolean> => page.evaluate(() => document.documentElement.classList.contains("dark"));
+    await expect.poll(showsDark, { timeout: THEME_LIMIT_MS }).toBe(isDark);
     // There are no frames, so it may look in the page itself, which takes half the time; in the dark only the colours are others.
     const runOnly = isDark ? ["color-contrast"] : accessibilityRules;
     const axe = new AxeBuilder({ page })
